@@ -16,6 +16,7 @@ use crate::command::delete::Delete;
 use crate::command::demo::Demo;
 use crate::command::evidence::Evidence;
 use crate::command::fetch::Fetch;
+use crate::command::graph::Graph;
 use crate::command::host::Host;
 use crate::command::hosts::Hosts;
 use crate::command::import::Import;
@@ -67,6 +68,7 @@ pub(crate) enum Command {
     Check(Check),
     Jobs(Jobs),
     Watch(Watch),
+    Graph(Graph),
     Fetch(Fetch),
     Hold(Hold),
     Release(Release),
@@ -106,9 +108,9 @@ const HELP_GROUPS: [(&str, &[&str]); 5] = [
     (
         "Run jobs",
         &[
-            "join", "cc", "python", "import", "check", "submit", "jobs", "watch", "fetch", "hold",
-            "release", "adjust", "cancel", "retry", "delete", "why", "receipt", "verify", "ledger",
-            "site",
+            "join", "cc", "python", "import", "check", "submit", "jobs", "watch", "graph", "fetch",
+            "hold", "release", "adjust", "cancel", "retry", "delete", "why", "receipt", "verify",
+            "ledger", "site",
         ],
     ),
     (

@@ -9,6 +9,7 @@ pub(crate) mod delete;
 pub(crate) mod demo;
 pub(crate) mod evidence;
 pub(crate) mod fetch;
+pub(crate) mod graph;
 pub(crate) mod host;
 pub(crate) mod hosts;
 pub(crate) mod import;

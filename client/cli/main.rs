@@ -108,6 +108,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<(), Failure> {
         Command::Update(it) => it.run(&context.for_worker()).await,
         Command::Verify(it) => it.run(context).await,
         Command::Watch(it) => it.run(context).await,
+        Command::Graph(it) => it.run(context).await,
         Command::Why(it) => it.run(context).await,
         Command::Worker(it) => Box::pin(it.run(&context.for_worker())).await,
     }

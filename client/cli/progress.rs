@@ -60,10 +60,11 @@ impl Progress {
             return self.log_line(job, &units);
         }
         if self.bar.length().is_none() {
-            self.bar.set_length(units.total);
             self.bar.reset_elapsed();
             self.bar.enable_steady_tick(TICK);
         }
+        // A workflow grows when results decide the units of a stage.
+        self.bar.set_length(units.total);
         self.bar.set_position(units_ended(&units));
         self.bar
             .set_message(job.left_ms.map_or_else(String::new, |it| format!("{} left", Span(it))));
@@ -73,14 +74,11 @@ impl Progress {
         }
         let width = job.stages.iter().map(|it| stage_name(it).chars().count()).max().unwrap_or(0);
         for (line, stage) in self.stages.iter().zip(&job.stages) {
-            let units = stage.units.unwrap_or_default();
-            let (name, failed) =
-                (plain(stage_name(stage)), Style::Bad.paint(&failures(&units), self.terminal));
+            let (name, units) = (plain(stage_name(stage)), stage.units.unwrap_or_default());
+            let failed = Style::Bad.paint(&failures(&units), self.terminal);
             line.set_message(render(&format!(
-                "  {name:width$}  {} of {} done, {} running{failed}",
-                units.done + units.validated,
-                units.total,
-                units.open
+                "  {name:width$}  {}{failed}",
+                describe_stage(stage)
             )));
         }
         Ok(())
@@ -117,8 +115,11 @@ impl Progress {
         self.last_logged = Some(state);
         let forecast = describe_forecast(job).map_or_else(String::new, |it| format!("; {it}"));
         let stage = |it: &v1::Job| {
-            let units = it.units.unwrap_or_default();
-            format!("{} {}/{}", plain(stage_name(it)), units_ended(&units), units.total)
+            let (name, units) = (plain(stage_name(it)), it.units.unwrap_or_default());
+            match it.is_deferred {
+                true => format!("{name} -"),
+                false => format!("{name} {}/{}", units_ended(&units), units.total),
+            }
         };
         let stages: Vec<String> = job.stages.iter().map(stage).collect();
         let stages =
@@ -161,6 +162,21 @@ impl Progress {
     }
 }
 
+/// The progress of a stage, without its failures.
+pub(crate) fn describe_stage(stage: &v1::Job) -> String {
+    let v1::UnitCounts { done, validated, total, open, skipped, .. } =
+        stage.units.unwrap_or_default();
+    if stage.is_deferred {
+        return if has_ended(stage) { "no units" } else { "units not yet known" }.to_owned();
+    }
+    let others = [(open, "running"), (skipped, "skipped"), (stage.reused, "reused")];
+    let others = others
+        .iter()
+        .filter(|(count, _)| *count > 0)
+        .map(|(count, what)| format!(", {count} {what}"));
+    format!("{} of {total} done{}", done + validated, others.collect::<String>())
+}
+
 /// The reason why the job is waiting, or else its estimated remaining time.
 pub(crate) fn describe_forecast(job: &v1::Job) -> Option<String> {
     match (job.waits_for.as_str(), job.left_ms) {
@@ -170,9 +186,9 @@ pub(crate) fn describe_forecast(job: &v1::Job) -> Option<String> {
     }
 }
 
-/// The number of units that have a result, have failed or were cancelled.
+/// The number of units that have a result, have failed, or were cancelled or skipped.
 pub(crate) fn units_ended(units: &v1::UnitCounts) -> u64 {
-    units.validated + units.done + units.failed + units.cancelled
+    units.validated + units.done + units.failed + units.cancelled + units.skipped
 }
 
 /// Whether the job is finished or cancelled.
@@ -180,7 +196,7 @@ pub(crate) fn has_ended(job: &v1::Job) -> bool {
     matches!(job.state(), v1::JobState::Finished | v1::JobState::Cancelled)
 }
 
-fn failures(units: &v1::UnitCounts) -> String {
+pub(crate) fn failures(units: &v1::UnitCounts) -> String {
     if units.failed == 0 { String::new() } else { format!(", {} failed", units.failed) }
 }
 

@@ -3,8 +3,9 @@
 mod index;
 mod marker;
 mod outcome;
+mod update;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use bytes::Bytes;
@@ -15,7 +16,8 @@ use manyhands_proto::convert::{MANIFEST_BYTES_MAX, canonical_outputs, decode_man
 use manyhands_proto::v1::{self, unit_outputs};
 
 use self::index::Index;
-pub use self::outcome::{CHANGES_NAMED_MAX, FetchError, Fetched, REASONS_MAX, Reason};
+pub use self::outcome::{CHANGES_NAMED_MAX, FetchError, Fetched, REASONS_MAX, Reason, Unwritten};
+pub use self::update::{Destination, WorkflowFolder};
 use crate::download::{self, ExpectedBlob, FileOutcome};
 use crate::layout::{INDEX_FILE, LOST, Layout, TEMPORARY};
 use crate::local_names::LocalNames;
@@ -56,19 +58,38 @@ pub async fn outputs_with(
     job: u64,
     manifest: &Manifest,
     destination: (&Path, bool),
-    mut on_unit: impl FnMut(u32),
+    on_unit: impl FnMut(u32),
 ) -> Result<Fetched, FetchError> {
-    let (dir, include_temporary) = destination;
-    let layout = Layout::of(manifest);
-    marker::claim(dir, manifest)?;
-    let mut index = Index::create(dir, manifest)?;
-    let units_total = manifest.units_total();
-    let mut fetched = Fetched { units_total, ..Fetched::default() };
-    let mut unwritten: BTreeSet<&str> =
-        manifest.draft().outputs.iter().map(String::as_str).collect();
-    let request = v1::OutputsRequest { job, from: 0 };
-    let mut units = session.jobs().outputs(request).await?.into_inner();
-    let mut next = 0;
+    let state = session.jobs().get(v1::GetJobRequest { job }).await?.into_inner();
+    let job = state.stages.last().filter(|_| state.is_header).unwrap_or(&state);
+    let folder =
+        Destination { include_temporary: destination.1, ..Destination::new(destination.0) };
+    let (fetched, _) = stage(session, (job, manifest), folder, on_unit).await?;
+    if fetched.files_lost > 0 {
+        Err(FetchError::Incomplete(Box::new(fetched)))
+    } else {
+        Ok(fetched)
+    }
+}
+
+/// Like [`outputs`], but lost files are not an error. Also returns the declared outputs that some
+/// units did not write.
+///
+/// # Errors
+/// As [`outputs`].
+pub async fn stage(
+    session: &Session,
+    (job, manifest): (&v1::Job, &Manifest),
+    destination: Destination,
+    mut on_unit: impl FnMut(u32),
+) -> Result<(Fetched, Vec<Unwritten>), FetchError> {
+    marker::claim(&destination.dir, manifest)?;
+    let (index, units_total) = (Index::create(&destination.dir, manifest)?, manifest.units_total());
+    let fetched = Fetched { units_total, ..Fetched::default() };
+    let mut fetch =
+        Fetch { session, job, manifest, destination, index, fetched, unwritten: BTreeMap::new() };
+    let request = v1::OutputsRequest { job: job.id, from: 0 };
+    let (mut units, mut next) = (session.jobs().outputs(request).await?.into_inner(), 0);
     while let Some(unit) = units.message().await? {
         let number = unit.unit;
         if number < next || number >= units_total {
@@ -76,46 +97,78 @@ pub async fn outputs_with(
         }
         next = number + 1;
         match unit.end {
-            Some(unit_outputs::End::Canonical(mut canonical)) => {
-                let temporary = std::mem::take(&mut canonical.temporary);
-                let mut outputs = canonical_outputs(canonical)?;
-                outputs.retain(is_kept);
-                if outputs.is_empty() {
-                    index.add_unit_without_outputs(number)?;
-                }
-                let mut names = LocalNames::default();
-                for output in outputs {
-                    unwritten.retain(|pattern| !manifest.pattern_matches(pattern, &output.name));
-                    let path = names.get(&layout.path(number, &output.name));
-                    let outcome = match temporary.contains(&output.name) {
-                        true if !include_temporary && !dir.join(&path).is_file() => TEMPORARY,
-                        true => fetch_temporary(session, dir, &path, &output, &mut fetched).await?,
-                        false => fetch_file(session, dir, &path, &output, &mut fetched).await?,
-                    };
-                    fetched.files_temporary += u64::from(outcome == TEMPORARY);
-                    index.add_output(number, &output, &path, outcome)?;
-                }
-                fetched.units_done += 1;
-            }
+            Some(unit_outputs::End::Canonical(canonical)) => fetch.unit(number, canonical).await?,
             Some(unit_outputs::End::Failed(reason)) => {
-                index.add_failure(number, &reason)?;
-                fetched.units_failed += 1;
-                fetched.record_failure(number, reason);
+                fetch.index.add_failure(number, &reason)?;
+                fetch.fetched.record_failure(number, reason);
             }
             None => {}
         }
         on_unit(number);
     }
+    let Fetch { index, mut fetched, unwritten, .. } = fetch;
     if index.finish()? {
         fetched.changes.push(INDEX_FILE.to_owned());
     }
-    if fetched.units_done > 0 {
-        fetched.never_written = unwritten.into_iter().map(str::to_owned).collect();
+    let never = unwritten.iter().filter(|(_, it)| it.units == fetched.units_done);
+    fetched.never_written = never.map(|(entry, _)| (*entry).to_owned()).collect();
+    Ok((fetched, unwritten.into_values().collect()))
+}
+
+/// A download of one job's outputs.
+struct Fetch<'a> {
+    session: &'a Session,
+    job: &'a v1::Job,
+    manifest: &'a Manifest,
+    destination: Destination,
+    index: Index<'a>,
+    fetched: Fetched,
+    /// By the entry of `outputs`.
+    unwritten: BTreeMap<&'a str, Unwritten>,
+}
+
+impl Fetch<'_> {
+    async fn unit(
+        &mut self,
+        number: u32,
+        mut canonical: unit_outputs::Canonical,
+    ) -> Result<(), FetchError> {
+        let temporary: BTreeSet<String> =
+            std::mem::take(&mut canonical.temporary).into_iter().collect();
+        let mut outputs = canonical_outputs(canonical)?;
+        outputs.retain(is_kept);
+        if outputs.is_empty() {
+            self.index.add_unit_without_outputs(number)?;
+        }
+        let (layout, mut names) = (Layout::of(self.manifest), LocalNames::default());
+        for output in &outputs {
+            let path = names.get(&layout.path(number, &output.name));
+            let is_temporary = temporary.contains(&output.name);
+            if !is_temporary {
+                self.destination.link_known(&output.digest, &path);
+            }
+            let (session, dir, fetched) = (self.session, &self.destination.dir, &mut self.fetched);
+            let outcome = match is_temporary {
+                true if !self.destination.include_temporary && !dir.join(&path).is_file() => {
+                    TEMPORARY
+                }
+                true => fetch_temporary(session, dir, &path, output, fetched).await?,
+                false => fetch_file(session, dir, &path, output, fetched).await?,
+            };
+            fetched.files_temporary += u64::from(outcome == TEMPORARY);
+            self.index.add_output(number, output, &path, outcome)?;
+        }
+        let names: Vec<&str> = outputs.iter().map(|output| output.name.as_str()).collect();
+        for (entry, output) in self.manifest.unwritten(number, &names, &self.job.optional) {
+            self.index.add_unwritten(number, &output)?;
+            self.unwritten
+                .entry(entry)
+                .or_insert(Unwritten { output, first: number, units: 0 })
+                .units += 1;
+        }
+        self.fetched.units_done += 1;
+        Ok(())
     }
-    if fetched.files_lost > 0 {
-        return Err(FetchError::Incomplete(Box::new(fetched)));
-    }
-    Ok(fetched)
 }
 
 /// Reports to a coordinator with a retention policy that all results of `job` are in `dir`. `job`
@@ -139,6 +192,7 @@ pub async fn confirm(session: &Session, job: &v1::Job, dir: &Path) -> Result<(),
 
 impl Fetched {
     fn record_failure(&mut self, unit: u32, message: String) {
+        self.units_failed += 1;
         if let Some(reason) = self.reasons.iter_mut().find(|reason| reason.words == message) {
             reason.units += 1;
         } else if self.reasons.len() < REASONS_MAX {

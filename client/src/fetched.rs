@@ -6,16 +6,17 @@ mod table;
 
 use std::fs::File;
 use std::io::Read as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::limits::OUTPUTS_MAX;
 use manyhands_core::base::path;
+use manyhands_core::job::manifest::output_pattern::matches;
 use manyhands_core::unit::results::{Results, ResultsDigest};
 
 pub use self::error::FetchedError;
 use self::table::{Cells, Table};
-use crate::layout::{INDEX_FILE, TEMPORARY};
+use crate::layout::{INDEX_FILE, MISSING, TEMPORARY};
 
 /// Verifies the files that `results.csv` in `dir` lists, and returns their combined digest. Other
 /// files are ignored. This function blocks.
@@ -26,7 +27,7 @@ pub fn digest(dir: &Path) -> Result<ResultsDigest, FetchedError> {
     digest_without(dir, &[]).map(|(digest, _)| digest)
 }
 
-/// Like [`digest`], but outputs listed in `intermediate` may be marked as temporary and have no
+/// Like [`digest`], but outputs that match `intermediate` may be marked as temporary and have no
 /// file. Also returns the number of these absent outputs.
 ///
 /// # Errors
@@ -56,7 +57,7 @@ pub fn digest_without(
         }
         if cells.outcome != TEMPORARY {
             verify_file(&dir.join(&file.path), &file)?;
-        } else if intermediate.contains(&file.name) {
+        } else if intermediate.iter().any(|it| *it == file.name || matches(it, &file.name)) {
             absent += 1;
         } else {
             let message =
@@ -69,6 +70,14 @@ pub fn digest_without(
     Ok((results.digest(), absent))
 }
 
+/// The digests and paths of the files that `results.csv` in `dir` lists, as far as it is readable.
+pub(crate) fn files(dir: &Path) -> impl Iterator<Item = (Digest, PathBuf)> {
+    let mut table = Table::open(&dir.join(INDEX_FILE)).ok();
+    let rows = std::iter::from_fn(move || table.as_mut()?.next().ok()?);
+    rows.filter_map(|cells| parse_output(&cells).ok()?)
+        .map(move |it| (it.digest, dir.join(it.path)))
+}
+
 /// An output as `results.csv` lists it.
 struct Output {
     unit: u32,
@@ -78,13 +87,13 @@ struct Output {
     digest: Digest,
 }
 
-/// Returns `None` for the row of a unit that failed or has no outputs.
+/// Returns `None` for the row of a unit that failed, or has no outputs or a missing one.
 fn parse_output(cells: &Cells) -> Result<Option<Output>, String> {
     if cells.outcome == crate::layout::LOST {
         return Err(format!("`{}` was missing on the coordinator; fetch again", cells.file));
     }
     if cells.outcome != "done" && cells.outcome != TEMPORARY {
-        let is_failure = cells.outcome.starts_with("failed: ");
+        let is_failure = cells.outcome.starts_with("failed: ") || cells.outcome == MISSING;
         return if is_failure { Ok(None) } else { Err("invalid `outcome`".to_owned()) };
     }
     if [&cells.output, &cells.file, &cells.size_bytes, &cells.blake3].iter().all(|it| it.is_empty())

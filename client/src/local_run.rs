@@ -144,11 +144,9 @@ pub fn load_unit(job: &JobFile, index: u32) -> Result<Unit, LocalRunError> {
         // Unreachable: a `JobFile` holds every blob that its manifest references.
         None => Ok(Bytes::new()),
     };
-    let declared = &job.manifest.draft().inputs;
     let inputs = spec.inputs.iter().enumerate().map(|(number, (path, artefact))| {
         let input = Input::new(path, read(artefact)?);
-        let is_shared = declared.get(number).is_some_and(|it| it.source.is_fixed());
-        Ok(if is_shared { input.common() } else { input })
+        Ok(if spec.is_common.get(number) == Some(&true) { input.common() } else { input })
     });
     Ok(Unit {
         args: guest::args(&spec),

@@ -20,6 +20,13 @@ pub fn rename_to_backup(path: &Path) -> io::Result<Option<PathBuf>> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(error) => return Err(error),
     }
+    let backup = unused_backup(path)?;
+    fs::rename(path, &backup)?;
+    Ok(Some(backup))
+}
+
+/// The first path `.NAME.~N~` beside `path` that does not exist.
+pub(crate) fn unused_backup(path: &Path) -> io::Result<PathBuf> {
     let numbered = |number| {
         let mut name = OsString::from(".");
         name.push(path.file_name().unwrap_or_default());
@@ -27,10 +34,7 @@ pub fn rename_to_backup(path: &Path) -> io::Result<Option<PathBuf>> {
         path.with_file_name(name)
     };
     let unused = (1..=VERSIONS_MAX).map(numbered).find(|backup| backup.symlink_metadata().is_err());
-    let backup = unused
-        .ok_or_else(|| io::Error::other("too many hidden backups (.NAME.~N~); delete some"))?;
-    fs::rename(path, &backup)?;
-    Ok(Some(backup))
+    unused.ok_or_else(|| io::Error::other("too many hidden backups (.NAME.~N~); delete some"))
 }
 
 /// The name in earlier releases.

@@ -96,17 +96,19 @@ impl Provenance {
         let mut records = Vec::new();
         // A job reads only older jobs, so descending order visits each job once.
         while let Some((id, (stage, folder))) = pending.pop_last() {
-            for job in stage.sources.iter().copied().filter(|source| *source < id) {
+            stage.ended_at_ms.ok_or(CollectError::Open(id))?;
+            let manifest = fetch::manifest(session, &stage).await?;
+            // A job file that reads an expansion is linked to its deferred stage.
+            let deferred = workflow::deferred_stage(&stage, &manifest).filter(|_| folder.is_none());
+            for job in stage.sources.iter().copied().chain(deferred).filter(|it| *it < id) {
                 if let Entry::Vacant(entry) = pending.entry(job) {
                     let source = session.jobs().get(v1::GetJobRequest { job }).await;
                     entry.insert((source.map_err(FetchError::from)?.into_inner(), None));
                 }
             }
-            stage.ended_at_ms.ok_or(CollectError::Open(id))?;
             let document = receipt::get(session, id).await?.document;
             let receipt = serde_json::from_slice(&document).unwrap_or_default();
-            let (manifest, _) = encode_manifest(&fetch::manifest(session, &stage).await?)
-                .map_err(FetchError::from)?;
+            let (manifest, _) = encode_manifest(&manifest).map_err(FetchError::from)?;
             let (manifest, units) = (BASE64.encode(&manifest), units(session, id).await?);
             records.push(StageRecord { folder, receipt, manifest, units });
         }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use manyhands_core::base::path;
+use manyhands_core::job::manifest::{Manifest, Role};
 use manyhands_proto::convert::digest;
 use manyhands_proto::v1;
 
@@ -21,16 +22,56 @@ pub async fn sources(
 ) -> Result<BTreeMap<u64, SourceJob>, FetchError> {
     let mut jobs = BTreeMap::new();
     for number in numbers {
-        let job = session.jobs().get(v1::GetJobRequest { job: number }).await?.into_inner();
-        let manifest = fetch::manifest(session, &job).await?;
-        jobs.insert(number, SourceJob { manifest, digest: digest("manifest", &job.manifest)? });
+        jobs.insert(number, source(session, number).await?.1);
     }
     Ok(jobs)
 }
 
+/// Like [`sources`], and also returns the ids of the jobs that are read. A stage whose units depend
+/// on results stands for the job that has them, so that its readers follow a revision.
+///
+/// # Errors
+/// As [`sources`].
+pub async fn sources_to_submit(
+    session: &Session,
+    numbers: BTreeSet<u64>,
+) -> Result<(Vec<u64>, BTreeMap<u64, SourceJob>), FetchError> {
+    let (mut ids, mut jobs) = (Vec::new(), BTreeMap::new());
+    for number in numbers {
+        let (mut state, mut job) = source(session, number).await?;
+        if let Some(deferred) = deferred_stage(&state, &job.manifest) {
+            (state, job) = source(session, deferred).await?;
+        }
+        ids.push(state.id);
+        jobs.insert(number, job);
+    }
+    Ok((ids, jobs))
+}
+
+/// The job that a number stands for in an input. For a workflow, that is its last stage.
+async fn source(session: &Session, number: u64) -> Result<(v1::Job, SourceJob), FetchError> {
+    let whole = session.jobs().get(v1::GetJobRequest { job: number }).await?.into_inner();
+    let job = stages(&whole).last().unwrap_or(&whole);
+    let (manifest, digest) =
+        (fetch::manifest(session, job).await?, digest("manifest", &job.manifest)?);
+    Ok((job.clone(), SourceJob { manifest, digest }))
+}
+
+/// The deferred stage whose units a job has, if any.
+pub(crate) fn deferred_stage(job: &v1::Job, manifest: &Manifest) -> Option<u64> {
+    job.member_of.first().copied().filter(|_| matches!(manifest.role(), Role::Expansion(_)))
+}
+
 /// Returns a workflow's stages in dependency order. A plain job counts as a single stage.
 pub fn stages(job: &v1::Job) -> impl Iterator<Item = &v1::Job> + Clone {
-    job.stages.iter().chain([job])
+    job.stages.iter().chain((!job.is_header).then_some(job))
+}
+
+/// The name of a job or workflow in its job file.
+#[must_use]
+pub fn name(job: &v1::Job) -> &str {
+    let is_stage = !job.is_header && !job.stages.is_empty();
+    job.name.rsplit_once('/').filter(|_| is_stage).map_or(&job.name, |(name, _)| name)
 }
 
 /// The name of a stage in its job file.
@@ -47,7 +88,7 @@ pub fn folders(job: &v1::Job) -> Vec<String> {
         stages(job).filter(|it| stage_name(it).to_lowercase() == name.to_lowercase()).count() == 1
     };
     let folder = |stage: &v1::Job| match stage_name(stage) {
-        _ if job.stages.is_empty() => String::new(),
+        _ if stages(job).count() == 1 => String::new(),
         // This cannot collide, because stage names in a job file contain no dots.
         name if path::check(name).is_err() || name.contains('.') || !is_unique(name) => {
             format!("job.{}", stage.id)
@@ -60,7 +101,7 @@ pub fn folders(job: &v1::Job) -> Vec<String> {
 /// Sums a workflow's stages into one job. The result's `stages` include the final stage.
 #[must_use]
 pub fn total(job: &v1::Job) -> v1::Job {
-    if job.stages.is_empty() {
+    if job.stages.is_empty() || job.is_header {
         return job.clone();
     }
     let sum = |count: fn(v1::UnitCounts) -> u64| {
@@ -74,6 +115,7 @@ pub fn total(job: &v1::Job) -> v1::Job {
         done: sum(|it| it.done),
         failed: sum(|it| it.failed),
         cancelled: sum(|it| it.cancelled),
+        skipped: sum(|it| it.skipped),
     };
     let open = || stages(job).filter(|it| it.ended_at_ms.is_none());
     let cancelled = stages(job).find(|it| it.state() == v1::JobState::Cancelled);
@@ -81,6 +123,7 @@ pub fn total(job: &v1::Job) -> v1::Job {
     let first = open().next().or(cancelled).unwrap_or(job);
     let last_end_ms = stages(job).map(|it| it.ended_at_ms).max().flatten();
     v1::Job {
+        name: name(job).to_owned(),
         state: first.state,
         units: Some(units),
         ended_at_ms: last_end_ms.filter(|_| open().next().is_none()),

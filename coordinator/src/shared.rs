@@ -73,6 +73,8 @@ pub(crate) struct Shared {
     pub(crate) notices: NoticeFeed,
     /// Wakes the task that copies reused results.
     pub(crate) reuse_started: Notify,
+    /// Wakes the task that expands deferred stages.
+    pub(crate) stage_deferred: Notify,
     /// The pause state that was last sent to the engine, for display.
     pub(crate) is_paused: Arc<AtomicBool>,
     pub(crate) started_at: Timestamp,

@@ -13,3 +13,4 @@ pub mod poll_backoff;
 pub mod refusal;
 pub mod reply;
 pub mod settings;
+mod submit;

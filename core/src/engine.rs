@@ -23,8 +23,8 @@ use rand_core::SeedableRng;
 
 use self::commands::{
     adjust, administer, admit, allot, appoint, assimilate, cancel, claim, copy, define, delete,
-    discard, disconnect, enrol, expire, expiry, extend, forecast, forget, invite, pardon, pause,
-    recover, renew, repair, report, request, retry, revoke, submit,
+    discard, disconnect, enrol, expand, expire, expiry, extend, forecast, forget, index, invite,
+    pardon, pause, recover, renew, repair, report, request, retry, revoke, submit,
 };
 use self::state::context::{Context, Decision};
 use self::state::effects::Effects;
@@ -185,8 +185,10 @@ fn decide(
         Command::Extend(extend) => extend::decide(&extend::load(store, &extend, cx)?, &extend, cx),
         Command::CopyResults(batch) => copy::decide(copy::load(store, &batch)?, &batch, cx),
         Command::DefineWorkflow(workflow) => {
-            define::decide(define::load(store, &workflow)?, workflow)
+            define::decide(define::load(store, &workflow)?, workflow, cx)
         }
+        Command::IndexResults(batch) => index::decide(store.job(batch.job)?, batch),
+        Command::Expand(expand) => expand::decide(expand::load(store, &expand)?, &expand, cx),
         Command::Discard(job) => discard::decide(store.job(job)?.as_ref(), job, cx),
         Command::Adjust(adjust) => adjust::decide(adjust::load(store, &adjust, cx)?, adjust, cx),
         Command::Request(request) => {

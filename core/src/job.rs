@@ -5,6 +5,7 @@
 //! and [`retention`] deal with a job's results.
 
 pub mod file_axis;
+mod header;
 pub mod machine_limit;
 pub mod manifest;
 pub mod order;
@@ -13,9 +14,11 @@ pub mod policy;
 pub mod private;
 pub mod raised_limits;
 pub mod requirement;
+pub mod result_index;
 pub mod retention;
 pub mod reuse;
 pub mod shape;
+pub mod stage;
 pub mod workflow;
 
 use crate::base::counter;
@@ -28,6 +31,7 @@ use crate::job::order::Order;
 use crate::job::policy::Policy;
 use crate::job::raised_limits::RaisedLimits;
 use crate::job::requirement::{Kind, Requirement};
+use crate::job::result_index::ReuseState;
 use crate::job::shape::Shape;
 use crate::job::workflow::WorkflowState;
 
@@ -39,7 +43,7 @@ use crate::job::workflow::WorkflowState;
 pub struct Job {
     /// The id.
     pub id: JobId,
-    /// The manifest's digest. Submitting the same manifest again returns this job.
+    /// The manifest's digest. If the submitter sends the same manifest again, they get this job.
     pub manifest: Digest,
     /// The key of the submitter, who may cancel the job.
     pub submitter: Key,
@@ -47,7 +51,8 @@ pub struct Job {
     pub signature: Signature,
     /// The job's display name.
     pub name: String,
-    /// The number of units, 1 to [`UNITS_MAX`](crate::base::limits::UNITS_MAX).
+    /// The number of units, 1 to [`UNITS_MAX`](crate::base::limits::UNITS_MAX), or 0 for a
+    /// [workflow's header](Job::is_header).
     pub units_total: u32,
     /// The requirements that a host must meet.
     pub requirement: Requirement,
@@ -86,6 +91,10 @@ pub struct Job {
     pub reusing: Option<ReuseCursor>,
     /// How many of its done units have a result that was copied from another job.
     pub reused: u32,
+    /// How it takes part in the automatic reuse of results.
+    pub reuse: ReuseState,
+    /// The entries of its `outputs` that a unit need not write.
+    pub optional_outputs: Vec<String>,
     /// The state that the retention policy tracks.
     pub expiry: Expiry,
     /// Whether its files are public and small enough for a browser. False for jobs of earlier
@@ -169,6 +178,8 @@ pub struct Counts {
     pub failed: u32,
     /// Cancelled before they had a result.
     pub cancelled: u32,
+    /// Not needed, because of other units' results.
+    pub skipped: u32,
 }
 
 /// A job's replicas, counted by outcome.
@@ -195,10 +206,56 @@ impl Job {
         self.suits_browsers && self.policy.confidence.is_none() && is_checked
     }
 
-    /// Whether leasing is paused, because the job is on hold or results are being copied.
+    /// Whether leasing is paused: the job is on hold, results are being copied, or the results that
+    /// decided its units are in doubt.
     #[must_use]
     pub fn is_paused(&self) -> bool {
-        self.held_at.is_some() || self.reusing.is_some()
+        let is_copying = self.reusing.is_some() || self.reuse.is_copying;
+        self.held_at.is_some() || is_copying || self.workflow.is_stale
+    }
+
+    /// Whether this row only gives a workflow its number and name. It has no units, and the
+    /// manifest of the workflow's last stage.
+    #[must_use]
+    pub fn is_header(&self) -> bool {
+        self.units_total == 0
+    }
+
+    /// Whether results are being looked up for its units, or passed on to them.
+    #[must_use]
+    pub fn is_updating(&self) -> bool {
+        self.reuse.is_copying || self.workflow.updates > 0
+    }
+
+    /// Whether a condition of its `stop` holds, so that no more units start.
+    #[must_use]
+    pub fn is_stopped(&self) -> bool {
+        self.workflow.stop.as_ref().is_some_and(|stop| stop.is_met())
+    }
+
+    /// The units by state, where those that a stopped job will not start count as skipped.
+    #[must_use]
+    pub fn visible_counts(&self) -> Counts {
+        let Counts { waiting, skipped, .. } = self.counts;
+        match self.is_stopped() {
+            true => Counts { waiting: 0, skipped: skipped + waiting, ..self.counts },
+            false => self.counts,
+        }
+    }
+
+    /// Whether no unit is left to compute.
+    #[must_use]
+    pub fn is_exhausted(&self) -> bool {
+        self.visible_counts().ended() == self.units_total
+    }
+
+    /// The scope under which it has results that the index of results lacks. The results of a job
+    /// with a confidence count only after its audits.
+    #[must_use]
+    pub fn unindexed_scope(&self) -> Option<Digest> {
+        let is_verified = self.policy.confidence.is_none() || self.state == JobState::Finished;
+        let is_due = self.reuse.results != self.reuse.indexed && self.deleted_at.is_none();
+        self.reuse.scope.filter(|_| is_due && is_verified)
     }
 
     /// The index of the next unit in `order`, if any unit was never leased. The caller skips that
@@ -289,12 +346,10 @@ impl Job {
         self.workflow.member_of.iter().chain(&self.workflow.readers).next().copied()
     }
 
-    /// Whether an output of a unit is temporary.
+    /// Whether an output of a unit is temporary, in a job whose outputs have no placeholders.
     #[must_use]
     pub fn is_temporary(&self, index: u32, output: &str) -> bool {
-        let WorkflowState { temporary, temporary_until, .. } = &self.workflow;
-        index < *temporary_until
-            && temporary.iter().any(|it| manifest::output_pattern::matches(it, output))
+        self.workflow.temporary_outputs(None, index)(output)
     }
 
     /// Whether its dependent units may be released or failed: it is not cancelled or being retried.
@@ -303,10 +358,11 @@ impl Job {
         matches!(self.state, JobState::Open | JobState::Finished)
     }
 
-    /// Whether it has finished, with outputs for all units.
+    /// Whether it has finished, with outputs for all units that are needed.
     #[must_use]
     pub fn is_complete(&self) -> bool {
-        self.state == JobState::Finished && self.counts.done == self.units_total
+        let Counts { done, skipped, .. } = self.visible_counts();
+        self.state == JobState::Finished && done + skipped == self.units_total
     }
 }
 
@@ -314,7 +370,7 @@ impl Counts {
     /// Units whose state is final.
     #[must_use]
     pub fn ended(&self) -> u32 {
-        self.done.saturating_add(self.failed).saturating_add(self.cancelled)
+        [self.failed, self.cancelled, self.skipped].into_iter().fold(self.done, u32::saturating_add)
     }
 
     /// All units.

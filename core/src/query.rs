@@ -21,25 +21,36 @@ mod assurance;
 mod candidates;
 mod dispute_text;
 mod disputes;
+mod expansion;
 mod export;
+mod inputs;
 mod jobs;
+mod preview;
 mod receipt;
+pub mod reuse;
 mod scientist;
 mod survey;
+mod versions;
 mod why;
 mod workflow;
 
 pub use assurance::Assurance;
 pub use disputes::{BrokenEngine, Disputes};
+pub use expansion::{Blobs, expansion, jobs_deferred};
 pub use export::DataExport;
+pub use inputs::{Gap, InputsPage, gaps, inputs};
 pub use jobs::jobs_reusing;
 use jobs::load_job;
+pub use preview::{Preview, StagePreview};
 pub use receipt::Receipt;
 pub use scientist::{Scientist, quota_wait, storage_wait, units_in_progress};
 pub use survey::{HostVerdicts, Reused, Survey};
+pub use versions::Versions;
 pub use why::Subject;
+pub(crate) use workflow::header_of;
 pub use workflow::{
-    InputsPage, awaited_source, has_unstarted, inputs, own_stages, stages, temporary_since,
+    awaited_source, has_unstarted, last_stage, overview, own_stages, stage_edges, stages, summary,
+    temporary_since, workflows_of,
 };
 
 #[doc(hidden)]

@@ -7,16 +7,19 @@
 //! orders only the jobs of one scientist, and equal priorities are served round-robin, so neither
 //! high priorities nor many jobs gain a larger share.
 //!
+//! - Jobs that read each other share one turn, in which the critical path goes first.
 //! - A lease is charged its estimated run time, and the report corrects the charge.
 //! - A scientist accumulates no claim while they have no work that a host can take. They resume
 //!   level with the others.
 
+mod critical_path;
 pub mod estimate;
 pub mod forecast;
 pub mod host_tracker;
 pub mod locality;
 pub mod share;
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
@@ -28,6 +31,7 @@ use crate::base::key::Key;
 use crate::base::limits::JOBS_OPEN_MAX;
 use crate::base::time::Span;
 use crate::job::Job;
+use crate::schedule::critical_path::Rank;
 use crate::schedule::share::{Charge, Shares};
 
 /// A scientist who was not served for this many rounds is assumed to have no runnable work. A round
@@ -44,8 +48,10 @@ pub struct Schedule {
     shares: Shares<Key>,
     /// For each scientist with open jobs, the value of `requests` when they arrived or were served.
     last_active: BTreeMap<Key, u64>,
-    /// Each scientist's most recently served job.
+    /// Each scientist's most recently served job, or chain of jobs.
     served_last: BTreeMap<Key, JobId>,
+    /// The ranks of the open jobs that read each other.
+    ranks: BTreeMap<JobId, Rank>,
     /// The number of requests that were granted a lease.
     requests: u64,
     /// Whether the current request was granted a lease.
@@ -86,13 +92,20 @@ impl Schedule {
             let open: BTreeSet<JobId> = jobs.iter().map(|job| job.id).collect();
             self.running.retain(|id, _| open.contains(id));
         }
+        self.ranks = critical_path::ranks(&jobs);
         jobs.sort_by_cached_key(|job| {
-            let served_last = self.served_last.get(&job.submitter);
-            let was_served = served_last.is_some_and(|last| job.id <= *last);
-            let job_rank = (u8::MAX - job.policy.priority, was_served, job.id);
+            let (turn, rank) = (self.turn(job.id), self.ranks.get(&job.id));
+            let was_served = self.served_last.get(&job.submitter).is_some_and(|last| turn <= *last);
+            let in_chain = rank.map(|it| (!it.frees_storage, Reverse(it.length)));
+            let job_rank = (u8::MAX - job.policy.priority, was_served, turn, in_chain, job.id);
             (self.shares.position(&job.submitter), job.submitter, job_rank)
         });
         jobs
+    }
+
+    /// The id by which a job takes its turn among its scientist's jobs.
+    fn turn(&self, job: JobId) -> JobId {
+        self.ranks.get(&job).map_or(job, |rank| rank.chain)
     }
 
     /// Charges a job's scientist for `units` new leases, with a total estimated CPU time.
@@ -103,7 +116,7 @@ impl Schedule {
         if active_at.is_none_or(|at| !self.is_runnable(at)) {
             self.shares.set_active(&self.runnable());
         }
-        self.served_last.insert(scientist, job.id);
+        self.served_last.insert(scientist, self.turn(job.id));
         let charge = self.shares.begin(&scientist, estimate);
         let running = self.running.entry(job.id).or_default();
         running.units += units;

@@ -24,6 +24,7 @@ use crate::credit::ledger::{Head, LedgerRow};
 use crate::host::Host;
 use crate::host::volunteer::Volunteer;
 use crate::job::Job;
+use crate::job::result_index::IndexEntry;
 use crate::job::workflow::{Links, Update};
 use crate::trust::job_stats::HostJobStats;
 use crate::trust::statement::Equivocation;
@@ -41,6 +42,8 @@ pub enum Write {
     PushUpdate(Update),
     /// Removes this many updates from the front of the queue.
     PopUpdates(usize),
+    /// Adds entries to the index of results. Each replaces one with the same key and unit.
+    IndexResults(Vec<IndexEntry>),
     /// Stores a unit with its replicas.
     PutUnit(WorkUnit),
     /// Stores a host with its leases.
@@ -121,8 +124,10 @@ pub trait Store {
 
     /// Returns a job, even if it was deleted.
     fn job(&self, id: JobId) -> Result<Option<Job>, StoreError>;
-    /// Returns the job with this manifest, unless it was deleted.
+    /// Returns the newest undeleted job with this manifest, not counting headers.
     fn job_by_manifest(&self, manifest: &Digest) -> Result<Option<Job>, StoreError>;
+    /// Like [`job_by_manifest`](Self::job_by_manifest), among the jobs of one submitter.
+    fn job_of(&self, submitter: &Key, manifest: &Digest) -> Result<Option<Job>, StoreError>;
     /// Lists undeleted jobs, newest first, optionally filtered by `submitter` and `id < before`.
     fn jobs(
         &self,
@@ -136,6 +141,11 @@ pub trait Store {
     fn jobs_settling(&self, limit: usize) -> Result<Vec<Job>, StoreError>;
     /// Lists the jobs that are being cancelled, retried or deleted in batches. Indexed.
     fn jobs_swept(&self, limit: usize) -> Result<Vec<Job>, StoreError>;
+
+    /// Lists the jobs with this [unindexed scope](Job::unindexed_scope), newest first. Indexed.
+    fn jobs_unindexed(&self, scope: &Digest, limit: usize) -> Result<Vec<Job>, StoreError>;
+    /// Lists the index's entries with a key in this inclusive range, by descending key and unit.
+    fn results(&self, keys: [&Digest; 2], limit: usize) -> Result<Vec<IndexEntry>, StoreError>;
 
     /// Returns a job's dependencies. Repeated calls must be cheap.
     fn links(&self, job: JobId) -> Result<Option<Arc<Links>>, StoreError>;

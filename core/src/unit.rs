@@ -10,6 +10,8 @@ pub mod party;
 pub mod replica;
 pub mod results;
 pub(crate) mod resume;
+mod reuse;
+pub mod supply;
 pub mod transition;
 pub mod validate;
 
@@ -101,6 +103,11 @@ pub enum UnitState {
     },
     /// The job was cancelled before there was a quorum.
     Cancelled,
+    /// The unit is not needed: its job or trajectory has stopped, or it has nothing to read.
+    Skipped {
+        /// In a trajectory that has stopped: the index of its last unit that ran.
+        last: Option<u32>,
+    },
 }
 
 /// Why a unit has no outputs.
@@ -333,7 +340,8 @@ impl WorkUnit {
             | UnitState::Released
             | UnitState::Open
             | UnitState::Failed { .. }
-            | UnitState::Cancelled => None,
+            | UnitState::Cancelled
+            | UnitState::Skipped { .. } => None,
         }
     }
 
@@ -436,4 +444,15 @@ pub struct Dataflow {
     pub previous: Option<u16>,
     /// The names of the temporary outputs whose bytes were discarded.
     pub discarded: Vec<String>,
+    /// How its job's [`StopState`](crate::job::workflow::StopState) counts it.
+    pub trigger: Option<Trigger>,
+}
+
+/// An outcome that counts towards stopping a job.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Trigger {
+    /// The unit wrote the output that the job looks for.
+    Hit,
+    /// The unit failed, but not for lack of an input.
+    Failure,
 }

@@ -1,12 +1,11 @@
 # shellcheck shell=sh disable=SC2034,SC2154
 about='mapping of DNA sequences to a reference'
 binary=minimap2
-needs=hmmer
 libraries=zlib
 build() { make sse2only=1 CFLAGS="$CFLAGS"; }
 # Simulated reads of 5,000 bases, with sequencing errors, from part of a human chromosome.
 input() {
-    cp "$work"/hmmer/grid/tutorial/dna_target.fa genome.fa
+    tar -xOf "$(fetch hmmer)" --wildcards '*/tutorial/dna_target.fa' >genome.fa
     awk '
         function below(limit) { state = 16807 * state % 2147483647; return state % limit }
         !/^>/ { genome = genome $0 }

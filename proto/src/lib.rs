@@ -8,6 +8,7 @@
     clippy::allow_attributes_without_reason,
     clippy::clone_on_ref_ptr,
     clippy::excessive_nesting,
+    clippy::struct_excessive_bools,
     clippy::too_many_lines,
     reason = "generated code"
 )]

@@ -12,5 +12,6 @@ from ._errors import GridWarning, RemoteError
 from ._grid import Grid
 from ._pool import Pool
 from ._values import CannotTravel
+from ._workflow import Workflow
 
-__all__ = ["CannotTravel", "Check", "Grid", "GridWarning", "Pool", "RemoteError"]
+__all__ = ["CannotTravel", "Check", "Grid", "GridWarning", "Pool", "RemoteError", "Workflow"]

@@ -141,11 +141,11 @@ def last_line(log: str) -> str:
     return lines[-1] if lines else "(the log is empty)"
 
 
-def run(program: str, *arguments: str) -> str:
+def run(program: str, *arguments: str, timeout: Optional[float] = START_SECONDS) -> str:
     """Runs a command and returns its standard output."""
     process = subprocess.run(
         [program, *arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True,
-        encoding="utf-8", timeout=START_SECONDS
+        encoding="utf-8", timeout=timeout
     )
     if process.returncode != 0:
         raise RuntimeError(process.stderr.strip())

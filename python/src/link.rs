@@ -248,7 +248,7 @@ impl From<v1::Job> for State {
             is_finished: matches!(job.state(), v1::JobState::Finished | v1::JobState::Cancelled),
             name: job.name,
             total: units.total,
-            ended: units.validated + units.done + units.failed + units.cancelled,
+            ended: units.validated + units.done + units.failed + units.cancelled + units.skipped,
             failed: units.failed,
             cancelled: units.cancelled,
             computing: job.replicas_leased,

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
+use manyhands_core::job::manifest::profile;
 use manyhands_proto::v1;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
@@ -167,7 +168,7 @@ fn capabilities(config: &Config, isa: String) -> v1::Capabilities {
         slots: config.slots.get(),
         memory_bytes: config.slot_memory_bytes,
         applies_raised_limits: true,
-        profiles: manyhands_prepare::PROFILES.to_vec(),
+        profiles: [&manyhands_prepare::PROFILES[..], &[profile::PIPELINE]].concat(),
         engine: concat!("manyhands ", env!("CARGO_PKG_VERSION")).to_owned(),
         isa,
         os: std::env::consts::OS.to_owned(),

@@ -34,7 +34,8 @@ impl Cancel {
         }
         let state =
             job.stages.iter().rev().find(|it| it.state() != v1::JobState::Finished && !is_open(it));
-        let job = v1::Job { state: state.map_or(job.state, |it| it.state), ..job.clone() };
+        let state = state.filter(|_| !job.is_header).map_or(job.state, |it| it.state);
+        let job = v1::Job { state, ..job.clone() };
         if job.state() == v1::JobState::Finished {
             let message = format!("cannot cancel job {}: it has already finished", job.id);
             return Err(Failure::failed(message));

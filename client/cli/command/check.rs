@@ -31,7 +31,6 @@ use manyhands_console::failure::Failure;
 use manyhands_console::signals::Signals;
 use manyhands_console::terminal::{Terminal, plain};
 use manyhands_core::job::manifest::Manifest;
-use manyhands_core::job::private::JobSecret;
 use manyhands_worker::guest;
 use manyhands_worker::sandbox::{Outcome, RunReport, Unit};
 
@@ -44,7 +43,7 @@ use self::report::CheckRow;
 use self::sample::{NativeRow, SampleRow};
 use self::save::save_outputs;
 use self::workflow::{LocalWorkflow, blocking};
-use super::submit;
+use super::submit::{self, Loaded};
 use crate::context::Context;
 use crate::cost::{Cost, timings};
 use crate::parse::parse_value;
@@ -124,9 +123,8 @@ struct Target {
 impl Check {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let native = self.native.as_deref().map(NativeProgram::find).transpose()?;
-        // Nothing leaves this machine, so private inputs need no real secret.
-        let (workflow, sources) =
-            submit::read_workflow(context, self.job_file.clone(), JobSecret([0; 32])).await?;
+        let Loaded { workflow, sources, options } =
+            submit::read_workflow(context, self.job_file.clone(), None).await?;
         let checked = self.stages(&workflow)?;
         let session = if sources.is_empty() { None } else { Some(context.session().await?.0) };
         let originals: Vec<_> =
@@ -134,19 +132,28 @@ impl Check {
         let (names, jobs): (Vec<_>, Vec<_>) =
             workflow.stages.into_iter().map(|it| (it.name, Arc::new(it.job))).unzip();
         let (terminal, is_single) = (context.terminal, checked.len() == 1);
-        let mut local = LocalWorkflow::new(jobs.clone(), sources, session, terminal);
+        let mut local = LocalWorkflow::new(jobs, sources, session, terminal);
         let (mut rows, mut verdict) = (Vec::new(), Ok(()));
         for stage in checked {
             let subfolder =
                 |it: &PathBuf| if is_single { it.clone() } else { it.join(&names[stage]) };
-            let (job, original) = (Arc::clone(&jobs[stage]), originals[stage].clone());
-            let target = Target { job, original, folder: self.keep.as_ref().map(subfolder) };
+            let Some(job) = self.prepare(&mut local, stage).await? else {
+                terminal.note(&format!(
+                    "warning: could not check stage `{}`: the units that ran here leave it nothing \
+                     to do",
+                    names[stage]
+                ));
+                continue;
+            };
+            let (original, folder) = (originals[stage].clone(), self.keep.as_ref().map(subfolder));
+            let target = Target { job: Arc::clone(&job), original, folder };
             if !self.json && !rows.is_empty() {
                 terminal.line("")?;
             }
             let future = async {
                 let mut row = self.check(target, &mut local, native.as_ref(), terminal).await?;
-                self.add_speed(&mut row, &jobs[stage], &mut local).await.map(|()| row)
+                row.not_written.retain(|entry| !options.optional[stage].contains(entry));
+                self.add_speed(&mut row, &job, &mut local).await.map(|()| row)
             };
             let row =
                 if native.is_some() { run_until_signal(future).await? } else { future.await? };
@@ -175,6 +182,17 @@ impl Check {
             _ => {}
         }
         verdict
+    }
+
+    /// Runs what a stage's unit needs. Returns the stage's job, or `None` if the unit is skipped.
+    async fn prepare(
+        &self,
+        local: &mut LocalWorkflow,
+        stage: usize,
+    ) -> Result<Option<Arc<JobFile>>, Failure> {
+        let Some(job) = local.stage(stage).await? else { return Ok(None) };
+        let first = self.units(&job.manifest)?[0];
+        Ok(local.is_needed(&job, first).await?.then_some(job))
     }
 
     /// Adds the job's cost, and the hot spots if they were asked for.

@@ -66,7 +66,7 @@ fn confirm(job: &v1::Job) -> Result<(), Failure> {
     let done = counted(job.units.unwrap_or_default().done, "unit");
     let name = match job.stages.len() {
         0 => plain(&job.name),
-        stages => format!("{}, with {}", plain(&job.name), counted(stages - 1, "other stage")),
+        stages => format!("{}, with {}", plain(&job.name), counted(stages, "stage")),
     };
     let question =
         format!("Permanently delete job {} ({name}) and the results of {done}? [y/N] ", job.id);

@@ -74,7 +74,7 @@ async fn run_job(context: &Context, workspace: &Workspace, grid: &mut Grid) -> R
     let job_file = submit::read(workspace.write(JOB.0, JOB.1)?, JobSecret([0; 32])).await?;
     let manifest = &job_file.manifest.clone();
     let Submitted { job, name, units, quorum, .. } =
-        submit::submit(&scientist, &identity, job_file, None).await?;
+        submit::submit(&scientist, &identity, job_file).await?;
     let quorum = quorum.unwrap_or_default();
     terminal
         .line(&format!("  job {job}: {name}, {units} units, {quorum} volunteers must agree"))?;
@@ -96,8 +96,7 @@ async fn serve_site(context: &Context, workspace: &Workspace, grid: &Grid) -> Re
     for round in 0..u32::from(u16::MAX) {
         let path = workspace.write("job.toml", site::job_file(round).as_bytes())?;
         let job_file = submit::read(path, JobSecret([0; 32])).await?;
-        let Submitted { job, name, .. } =
-            submit::submit(&scientist, &identity, job_file, None).await?;
+        let Submitted { job, name, .. } = submit::submit(&scientist, &identity, job_file).await?;
         if round == 0 {
             let address = Style::Strong.paint(&site::address(workspace)?, terminal);
             terminal

@@ -1,29 +1,37 @@
 //! `manyhands fetch`: download a job's outputs.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
 use indicatif::ProgressBar;
-use manyhands::fetch::{self, FetchError, Fetched, Reason};
+use manyhands::fetch::{self, Destination, FetchError, Fetched, Reason, Unwritten, WorkflowFolder};
 use manyhands::layout::{INDEX_FILE, Layout};
 use manyhands::session::Session;
 use manyhands::workflow;
 use manyhands_console::failure::Failure;
-use manyhands_console::terminal::{plain, plain_lines};
+use manyhands_console::terminal::{Terminal, plain, plain_lines};
 use manyhands_core::base::plural;
 use manyhands_core::base::size::Size;
+use manyhands_proto::convert::digest;
 use manyhands_proto::v1;
+use manyhands_proto::v1::why_request::About;
 
 use crate::context::Context;
 use crate::failure;
 use crate::parse::parse_value;
+use crate::plural::counted;
 use crate::progress::{has_ended, percent_bar};
+
+/// The number of unwritten outputs that are named for one job. The table has all of them.
+const UNWRITTEN_SHOWN: usize = 10;
 
 /// Download a job's outputs, and a table that lists them
 ///
 /// If each unit has one output, the files are named UNIT-NAME. Otherwise, each unit gets a folder.
 /// results.csv lists every unit with its parameters. Fetching again downloads only what is missing.
-/// Each stage of a workflow gets its own folder.
+/// Each stage of a workflow gets its own folder. Fetching a later version into the same folder
+/// replaces all changed stages at once, and keeps the old ones in a hidden backup.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands fetch 3 --to results")]
 pub(crate) struct Fetch {
@@ -47,22 +55,69 @@ impl Fetch {
             let message = format!("{}: this is a file, not a folder", dir.display());
             return Err(Failure::bad_input(message).hint("choose another folder with --to"));
         }
-        let mut result = Ok(());
-        for (stage, folder) in workflow::stages(&job).zip(workflow::folders(&job)) {
-            let dir = if folder.is_empty() { dir.clone() } else { dir.join(folder) };
+        let stages: Vec<_> = workflow::stages(&job).zip(workflow::folders(&job)).collect();
+        if let [(only, _)] = stages[..] {
+            let fetched =
+                self.fetch_stage(context, &session, only, (Destination::new(&dir), &dir)).await?;
+            return finish_stage(context, &session, (only, &dir), &fetched).await;
+        }
+        self.fetch_workflow(context, &session, (&job, &stages), &dir).await
+    }
+
+    async fn fetch_workflow(
+        &self,
+        context: &Context,
+        session: &Session,
+        (job, stages): (&v1::Job, &[(&v1::Job, String)]),
+        dir: &Path,
+    ) -> Result<(), Failure> {
+        let folder = open_folder(job, stages, dir)?;
+        let (is_update, mut result, mut fetched) = (folder.is_update(), Ok(()), Vec::new());
+        for (stage, name) in stages {
             // An error in one stage does not stop the others from being fetched.
-            result = result.and(self.fetch_stage(context, &session, stage, &dir).await);
+            let (shown, download) = (dir.join(name), folder.destination(name));
+            match self
+                .fetch_stage(context, session, stage, (download.map_err(failure::fetch)?, &shown))
+                .await
+            {
+                Ok(stage_fetched) => fetched.push((*stage, shown, stage_fetched)),
+                Err(failure) if is_update => {
+                    return Err(failure.hint(format!(
+                        "{} still has the earlier version; fetch again later",
+                        dir.display()
+                    )));
+                }
+                Err(failure) => result = result.and(Err(failure)),
+            }
+        }
+        if let Some(backup) = folder.commit().map_err(failure::fetch)? {
+            let (dir, backup) = (dir.display(), backup.display());
+            context
+                .terminal
+                .note(&format!("updated {dir}; the stages that it replaced are in {backup}"));
+        }
+        for (stage, dir, fetched) in fetched {
+            result = result.and(finish_stage(context, session, (stage, &dir), &fetched).await);
         }
         result
     }
 
+    /// Downloads a job's outputs, which end up in `dir`, and reports on them.
     async fn fetch_stage(
         &self,
         context: &Context,
         session: &Session,
         job: &v1::Job,
-        dir: &Path,
-    ) -> Result<(), Failure> {
+        (mut destination, dir): (Destination, &Path),
+    ) -> Result<Fetched, Failure> {
+        let terminal = context.terminal;
+        if job.is_deferred {
+            let (about, dir) =
+                (Some(About::Unit(v1::UnitRef { job: job.id, unit: 0 })), dir.display());
+            let reason = session.jobs().why(v1::WhyRequest { about }).await?.into_inner().sentence;
+            terminal.line(&format!("{dir}: nothing to fetch; {}", plain(&reason)))?;
+            return Ok(Fetched::default());
+        }
         let bar = bar(context, job);
         let manifest = fetch::manifest(session, job).await.map_err(|error| match error {
             FetchError::Download(error) if error.is_lost_blob() => {
@@ -71,55 +126,108 @@ impl Fetch {
             }
             other => failure::fetch(other),
         })?;
+        destination.include_temporary = self.temporary;
         let count = |unit: u32| bar.set_position(unit.into());
-        let fetched =
-            fetch::outputs_with(session, job.id, &manifest, (dir, self.temporary), count).await;
+        let fetched = fetch::stage(session, (job, &manifest), destination, count).await;
         bar.finish_and_clear();
-        let fetched = match fetched {
-            Err(FetchError::Incomplete(fetched)) => *fetched,
-            fetched => fetched.map_err(failure::fetch)?,
+        let (fetched, unwritten) = fetched.map_err(failure::fetch)?;
+        let skipped = job.units.unwrap_or_default().skipped;
+        let skipped = if skipped > 0 {
+            format!("; {} skipped", counted(skipped, "unit"))
+        } else {
+            String::new()
         };
-        let layout = Layout::of(&manifest);
-        let terminal = context.terminal;
-        terminal.line(&describe(&fetched))?;
+        terminal.line(&(describe(&fetched) + &skipped))?;
         for file in &fetched.changes {
             terminal.note(&format!(
                 "{file} has changed; the old version is saved next to it as a hidden, numbered \
                  backup (.NAME.~N~)"
             ));
         }
-        terminal.line(&format!(
-            "{}: {}; {INDEX_FILE} lists the parameters of each unit",
+        let (dir, layout) = (dir.display(), Layout::of(&manifest).describe());
+        terminal
+            .line(&format!("{dir}: {layout}; {INDEX_FILE} lists the parameters of each unit"))?;
+        print_problems(terminal, &fetched, &unwritten);
+        match fetched.files_lost {
+            0 => Ok(fetched),
+            _ => Err(failure::fetch(FetchError::Incomplete(Box::new(fetched)))),
+        }
+    }
+}
+
+/// Checks that all stages can be fetched into `dir`.
+fn open_folder(
+    job: &v1::Job,
+    stages: &[(&v1::Job, String)],
+    dir: &Path,
+) -> Result<WorkflowFolder, Failure> {
+    let mut digests = BTreeMap::new();
+    for (stage, name) in stages.iter().filter(|(stage, _)| !stage.is_deferred) {
+        digests.insert(
+            name.clone(),
+            digest("manifest", &stage.manifest).map_err(failure::invalid_response)?,
+        );
+    }
+    let folder =
+        WorkflowFolder::open(dir, workflow::name(job), &digests).map_err(failure::fetch)?;
+    if folder.is_update() && !has_ended(&workflow::total(job)) {
+        let message = format!(
+            "{} has another version of this workflow, and job {} has not ended",
             dir.display(),
-            layout.describe()
-        ))?;
-        for Reason { words: message, first, units } in &fetched.reasons {
-            let others =
-                if *units > 1 { format!(" and {} more", units - 1) } else { String::new() };
-            terminal.note(&format!("unit {first}{others} failed: {}", plain_lines(message)));
-        }
-        if fetched.files_lost > 0 {
-            for file in &fetched.lost {
-                terminal.note(&format!("not fetched: {}", plain(file)));
-            }
-            return Err(failure::fetch(FetchError::Incomplete(Box::new(fetched))));
-        }
-        if let Err(error) = fetch::confirm(session, job, dir).await {
-            terminal
-                .note(&format!("warning: cannot mark the job's results as downloaded: {error}"));
-        }
-        if !has_ended(job) {
-            terminal.note("the job is still running; fetch again later to get the rest");
-            return Ok(());
-        }
-        match fetched.never_written.as_slice() {
-            [] => Ok(()),
-            names => Err(Failure::failed(format!(
-                "no unit wrote `{}`, which the job file lists in `outputs`",
-                plain(&names.join("`, `"))
-            ))
-            .hint("`manyhands check JOB.toml` shows what the program writes")),
-        }
+            job.id
+        );
+        return Err(Failure::failed(message)
+            .hint("fetch it when it has ended, or choose another folder with --to"));
+    }
+    Ok(folder)
+}
+
+fn print_problems(terminal: Terminal, fetched: &Fetched, unwritten: &[Unwritten]) {
+    let named = |first: u32, units: u32| match units - 1 {
+        0 => format!("unit {first}"),
+        others => format!("unit {first} and {others} more"),
+    };
+    for Reason { words: message, first, units } in &fetched.reasons {
+        terminal.note(&format!("{} failed: {}", named(*first, *units), plain_lines(message)));
+    }
+    for Unwritten { output, first, units, .. } in unwritten.iter().take(UNWRITTEN_SHOWN) {
+        terminal.note(&format!(
+            "warning: {} did not write `{}`; if that is expected, list it in `optional`",
+            named(*first, *units),
+            plain(output)
+        ));
+    }
+    fetched.lost.iter().for_each(|file| terminal.note(&format!("not fetched: {}", plain(file))));
+}
+
+/// Confirms a complete fetch, and fails if no unit wrote a declared output.
+async fn finish_stage(
+    context: &Context,
+    session: &Session,
+    (job, dir): (&v1::Job, &Path),
+    fetched: &Fetched,
+) -> Result<(), Failure> {
+    if job.is_deferred {
+        return Ok(());
+    }
+    if let Err(error) = fetch::confirm(session, job, dir).await {
+        context
+            .terminal
+            .note(&format!("warning: cannot mark the job's results as downloaded: {error}"));
+    }
+    if !has_ended(job) {
+        context
+            .terminal
+            .note(&format!("job {} is still running; fetch again later to get the rest", job.id));
+        return Ok(());
+    }
+    match fetched.never_written.as_slice() {
+        [] => Ok(()),
+        names => Err(Failure::failed(format!(
+            "no unit wrote `{}`, which the job file lists in `outputs`",
+            plain(&names.join("`, `"))
+        ))
+        .hint("`manyhands check JOB.toml` shows what the program writes")),
     }
 }
 

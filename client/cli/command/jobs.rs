@@ -1,7 +1,10 @@
 //! `manyhands jobs`: list jobs and their progress.
 
+use std::collections::BTreeSet;
+
 use clap::Args;
 use manyhands::session::Session;
+use manyhands::workflow;
 use manyhands_console::clock;
 use manyhands_console::failure::Failure;
 use manyhands_console::listing::{self, JobRow};
@@ -14,7 +17,7 @@ use crate::context::Context;
 use crate::failure;
 use crate::parse::parse_value;
 use crate::plural::counted;
-use crate::progress::{describe_forecast, has_ended, units_ended};
+use crate::progress::{describe_forecast, describe_stage, failures, has_ended, units_ended};
 
 const PAGE_SIZE: u32 = 1_000;
 
@@ -25,7 +28,7 @@ const DELETION_NOTICE: Span = Span::hours(7 * 24);
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands jobs --json")]
 pub(crate) struct Jobs {
-    /// Show the details of this job
+    /// Show the details of this job, and the stages of a workflow
     #[arg(value_parser = parse_value::<u64>)]
     job: Option<u64>,
     /// Print JSON
@@ -47,6 +50,7 @@ impl Jobs {
         if self.json {
             return context.terminal.json(&JobRow::from(job));
         }
+        let job = workflow::total(&job);
         let units = job.units.unwrap_or_default();
         let disputes = job.disputes.clone().map(Disputes::try_from).transpose();
         let disputes = disputes.map_err(failure::invalid_response)?.map(|it| it.to_string());
@@ -64,6 +68,7 @@ impl Jobs {
             (!has_ended(&job)).then(|| ("forecast", forecast())),
             job.priority.map(|priority| ("priority", priority.to_string())),
             job.deadline_ms.map(|deadline| ("deadline", Span(deadline).to_string())),
+            (units.skipped > 0).then(|| ("skipped", units.skipped.to_string())),
             (job.reused > 0)
                 .then(|| ("reused", format!("{} of {} units", job.reused, units.total))),
             job.kept_until_ms.map(|until| ("deletion", time_until(until))),
@@ -71,6 +76,11 @@ impl Jobs {
         for (name, value) in fields.into_iter().chain(optional.into_iter().flatten()) {
             let name = Style::Faint.paint(&format!("{name:<10}"), context.terminal);
             context.terminal.line(&format!("{name} {value}"))?;
+        }
+        if !job.stages.is_empty() {
+            let rows: Vec<Vec<String>> = job.stages.iter().map(stage_row).collect();
+            context.terminal.line("")?;
+            context.terminal.table(&["JOB", "STAGE", "STATE", "UNITS"], &rows)?;
         }
         super::watch::print_warnings(context, &job);
         Ok(())
@@ -85,7 +95,13 @@ impl Jobs {
         if jobs.is_empty() {
             return context.terminal.line("no jobs yet: submit one with `manyhands submit`");
         }
-        let rows: Vec<Vec<String>> = jobs.iter().map(row).collect();
+        // A workflow that has its own number is listed in place of its stages.
+        let owners = jobs.iter().filter(|job| job.is_header || job.is_deferred);
+        let owners: BTreeSet<u64> = owners.map(|job| job.id).collect();
+        let is_listed = |job: &&v1::Job| {
+            !job.stages.is_empty() || !job.member_of.iter().any(|it| owners.contains(it))
+        };
+        let rows: Vec<Vec<String>> = jobs.iter().filter(is_listed).map(row).collect();
         let headers = ["JOB", "NAME", "STATE", "UNITS", "FAILED", "IN FLIGHT", "DISPUTES", "LEFT"];
         context.terminal.table(&headers, &rows)?;
         if let Some((until, job)) = next_deletion(&jobs) {
@@ -141,6 +157,12 @@ fn row(job: &v1::Job) -> Vec<String> {
         job.disputes.as_ref().map_or_else(|| "-".to_owned(), disputes_cell),
         time_left(job),
     ]
+}
+
+fn stage_row(stage: &v1::Job) -> Vec<String> {
+    let units = describe_stage(stage) + &failures(&stage.units.unwrap_or_default());
+    let (name, state) = (workflow::stage_name(stage), listing::state(stage));
+    vec![stage.id.to_string(), name.to_owned(), state.to_owned(), units]
 }
 
 /// The `LEFT` column: the estimated time until the job ends.

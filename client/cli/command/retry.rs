@@ -15,7 +15,8 @@ use crate::plural::counted;
 /// Recompute the failed or cancelled units of a job
 ///
 /// Units that succeeded are unchanged. A bug in the program will cause the same failure again: fix
-/// it, and submit the job under a new name.
+/// it, and submit the job file again. In a workflow, raised limits also apply to the units that
+/// lacked an input from a failed one.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands retry 3 --watch")]
 pub(crate) struct Retry {

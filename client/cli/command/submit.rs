@@ -1,5 +1,6 @@
 //! `manyhands submit`: submit a job or a workflow.
 
+mod dry_run;
 mod job;
 mod reuse;
 mod stages;
@@ -8,34 +9,44 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::Args;
-use manyhands::job_file::{FileCache, JobFile, SourceJob, Workflow, WorkflowFile};
+use manyhands::job_file::{FileCache, JobFile, SourceJob, Stage, Workflow, WorkflowFile};
 use manyhands::session::Session;
+use manyhands::submission::{self, Options};
+use manyhands::workflow;
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::plain;
-use manyhands_core::base::size::Size;
 use manyhands_core::job::private::JobSecret;
-use manyhands_proto::identity::Identity;
 use manyhands_proto::v1;
 
 pub(crate) use self::job::{Submitted, submit};
+use self::stages::{SubmittedStage, SubmittedWorkflow};
 use super::watch;
 use crate::context::Context;
 use crate::failure;
 use crate::parse::parse_value;
-use crate::plural::counted;
 
-/// Submit the job that a job file describes
+/// Submit the job or workflow that a job file describes
 ///
 /// The job file is validated first, and nothing is submitted if it has an error. Submitting an
-/// identical job again returns the existing job. In a workflow, only changed stages and the stages
-/// that depend on them are recomputed.
+/// identical file again returns the existing job. After an edit, only the units that have changed
+/// are computed: the others take your earlier results.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands submit examples/mersenne/job.toml --watch")]
+#[expect(clippy::struct_excessive_bools, reason = "they are command-line flags")]
 pub(crate) struct Submit {
     /// The job file
     #[arg(value_name = "JOB.toml")]
     job_file: PathBuf,
-    /// Reuse the results of identical units from this earlier job, and compute only the others
+    /// Cancel your running jobs of the same name, which are earlier versions of this file
+    #[arg(long)]
+    replace: bool,
+    /// Compute every unit, even if it has a result
+    #[arg(long, conflicts_with = "reuse")]
+    fresh: bool,
+    /// Only show which units would be computed, and why
+    #[arg(long, conflicts_with_all = ["watch", "reuse"])]
+    dry_run: bool,
+    /// Also reuse those results of this job that depend on its random numbers
     #[arg(long, value_name = "JOB", value_parser = parse_value::<u64>)]
     reuse: Option<u64>,
     /// Watch the job until it has ended
@@ -46,100 +57,134 @@ pub(crate) struct Submit {
     json: bool,
 }
 
+/// A job file, with the submitted jobs that it reads.
+pub(super) struct Loaded {
+    pub(super) workflow: Workflow,
+    /// By their number in the file.
+    pub(super) sources: BTreeMap<u64, SourceJob>,
+    pub(super) options: Options,
+}
+
 impl Submit {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         // If the user has not joined, report errors in the file first; `session` fails below.
         let secret = context.job_secret().unwrap_or(JobSecret([0; 32]));
-        let (mut workflow, sources) = read_workflow(context, self.job_file.clone(), secret).await?;
+        let Loaded { workflow, mut options, .. } =
+            read_workflow(context, self.job_file.clone(), Some(secret)).await?;
         let (session, identity) = context.session().await?;
-        let excludes_browsers = workflow.stages.iter().any(|it| !it.job.manifest.allows_browsers());
-        let job = match workflow.is_plain_job().then(|| workflow.stages.pop()).flatten() {
-            Some(stage) => self.submit_job(context, &session, &identity, stage.job).await?,
-            None => {
-                check_sources(context, &session, &sources).await?;
-                self.submit_workflow(context, &session, &identity, workflow).await?
-            }
-        };
-        if excludes_browsers && !self.json {
-            context.terminal.note(
-                "volunteers' browsers will not run a job that sets `browsers = false`, or any job \
-                 that uses such a job's outputs",
-            );
+        check_sources(context, &session, &options.sources).await?;
+        (options.fresh, options.replace, options.dry_run) =
+            (self.fresh, self.replace, self.dry_run);
+        options.reuse = self.reuse.filter(|_| workflow.is_plain_job());
+        let submitting = submission::submit_workflow(&session, &identity, &workflow, &options);
+        let (reply, uploads) = Box::pin(submitting).await.map_err(failure::submit)?;
+        let previous = reuse::Previous::load(&session, reply.previous).await;
+        if self.dry_run {
+            dry_run::print(context, &session, &workflow, (&reply, &previous), self.json).await?;
+            self.print_running(context, &reply.running);
+            return Ok(());
+        }
+        let state = reuse::wait_until_copied(&session, reply.job).await?;
+        let submitted = SubmittedWorkflow::new(&workflow, (&reply, &uploads), &state, &options);
+        if workflow.is_plain_job() && reply.existed {
+            check_existing(context, &state)?;
+        }
+        match submitted.stages.as_slice() {
+            [only] if self.json && workflow.is_plain_job() => context.terminal.json(&only.job)?,
+            _ if self.json => context.terminal.json(&submitted)?,
+            [only] if workflow.is_plain_job() => job::print(context, &only.job)?,
+            _ => stages::print(context, &submitted)?,
+        }
+        self.print_running(context, &reply.running);
+        if !self.json {
+            self.print_hints(context, &workflow, &submitted, &previous);
         }
         if self.watch {
-            let job = watch::watch_until_ended(context, &session, job).await?;
+            let job = watch::watch_until_ended(context, &session, reply.job).await?;
             return watch::print_outcome(context, &job);
-        }
-        if !self.json {
-            context.terminal.note(&format!("follow its progress with `manyhands watch {job}`"));
         }
         Ok(())
     }
 
-    async fn submit_workflow(
-        &self,
-        context: &Context,
-        session: &Session,
-        identity: &Identity,
-        workflow: Workflow,
-    ) -> Result<u64, Failure> {
-        if self.reuse.is_some() {
-            return Err(Failure::bad_input("--reuse cannot be used for a workflow")
-                .hint("omit it: a workflow reuses its unchanged stages automatically"));
+    /// Names the earlier versions that were running.
+    fn print_running(&self, context: &Context, running: &[u64]) {
+        for job in running {
+            context.terminal.note(&match (self.replace, self.dry_run) {
+                (true, false) => format!("cancelled job {job}, the earlier version"),
+                (true, true) => format!("job {job}, the earlier version, would be cancelled"),
+                (false, _) => format!(
+                    "job {job} has the same name and is still running; to replace it, submit \
+                     with --replace, or run `manyhands cancel {job}`"
+                ),
+            });
         }
-        let submitted = stages::submit_all(session, identity, workflow).await?;
-        if self.json {
-            context.terminal.json(&submitted)?;
-        } else {
-            stages::print(context, &submitted)?;
-        }
-        Ok(submitted.job)
     }
 
-    async fn submit_job(
+    fn print_hints(
         &self,
         context: &Context,
-        session: &Session,
-        identity: &Identity,
-        job_file: JobFile,
-    ) -> Result<u64, Failure> {
-        let has_seed = job_file.manifest.seed().is_some();
-        let earlier = match self.reuse {
-            None if !self.json => reuse::candidate(session, identity, &job_file).await,
-            _ => None,
-        };
-        let mut submitted = submit(session, identity, job_file, self.reuse).await?;
-        if self.reuse.is_some() {
-            submitted.reused = Some(reuse::wait_until_copied(session, submitted.job).await?);
+        workflow: &Workflow,
+        submitted: &SubmittedWorkflow,
+        previous: &reuse::Previous,
+    ) {
+        let terminal = context.terminal;
+        let stages = || workflow.stages.iter().zip(&submitted.stages);
+        if self.reuse.is_some() && !workflow.is_plain_job() {
+            terminal.note("--reuse has no effect on a workflow, whose reuse is automatic");
+        } else if self.reuse.is_some() {
+            let is_unseeded = |(stage, it): (&Stage, &SubmittedStage)| {
+                stage.job.manifest.seed().is_none() && it.job.reused > Some(0)
+            };
+            if stages().any(is_unseeded) {
+                terminal.note(
+                    "the job has no `seed`: if the program uses random numbers, the reused \
+                     results may differ from recomputed ones",
+                );
+            }
+        } else if !self.fresh {
+            let mut new = stages().filter(|(_, it)| !it.job.existed);
+            let hint = new.find_map(|(stage, _)| previous.seed_hint(&stage.job.manifest, workflow));
+            hint.inspect(|hint| terminal.note(hint));
         }
-        if submitted.existed {
-            check_existing(context, session, submitted.job).await?;
+        if stages().any(|(_, it)| it.is_held) {
+            terminal
+                .note(&format!("it is on hold: `manyhands release {}` resumes it", submitted.job));
         }
-        if self.json {
-            return context.terminal.json(&submitted).map(|()| submitted.job);
+        if let Some(reason) = stages().find_map(|(_, it)| it.job.cannot_end.as_deref()) {
+            terminal.note(&format!("warning: the job cannot finish yet: {reason}"));
         }
-        print_submitted(context, &submitted)?;
-        print_reuse(context, &submitted, has_seed, earlier)?;
-        if let Some(reason) = &submitted.cannot_end {
-            context.terminal.note(&format!("warning: the job cannot finish yet: {reason}"));
+        if workflow.stages.iter().any(|it| !it.job.manifest.allows_browsers()) {
+            terminal.note(
+                "volunteers' browsers will not run a job that sets `browsers = false`, or any job \
+                 that uses such a job's outputs",
+            );
         }
-        Ok(submitted.job)
+        if !self.watch {
+            terminal.note(&format!("follow its progress with `manyhands watch {}`", submitted.job));
+        }
     }
 }
 
 /// Reads a job file with or without stages, and the manifests of the submitted jobs that it reads.
+/// `secret` is `None` if the file will not be submitted.
 pub(super) async fn read_workflow(
     context: &Context,
     path: PathBuf,
-    secret: JobSecret,
-) -> Result<(Workflow, BTreeMap<u64, SourceJob>), Failure> {
+    secret: Option<JobSecret>,
+) -> Result<Loaded, Failure> {
     let file = WorkflowFile::read(&path).map_err(Failure::bad_input)?;
-    let sources = match file.jobs_read() {
-        numbers if numbers.is_empty() => BTreeMap::new(),
-        numbers => manyhands::workflow::sources(&context.session().await?.0, numbers)
-            .await
-            .map_err(failure::fetch)?,
-    };
+    let (mut options, mut sources, numbers) =
+        (Options::default(), BTreeMap::new(), file.jobs_read());
+    if !numbers.is_empty() {
+        let (session, _) = context.session().await?;
+        (options.sources, sources) = match secret {
+            Some(_) => workflow::sources_to_submit(&session, numbers).await,
+            None => workflow::sources(&session, numbers).await.map(|it| (Vec::new(), it)),
+        }
+        .map_err(failure::fetch)?;
+    }
+    options.optional = file.optional_outputs();
+    let secret = secret.unwrap_or(JobSecret([0; 32]));
     let describe =
         move || file.describe(secret, &FileCache::new(None), &sources).map(|it| (it, sources));
     let result = tokio::task::spawn_blocking(describe).await;
@@ -150,16 +195,16 @@ pub(super) async fn read_workflow(
     for warning in workflow.stages.iter().flat_map(|stage| &stage.job.doubts) {
         context.terminal.note(&plain(warning));
     }
-    Ok((workflow, sources))
+    Ok(Loaded { workflow, sources, options })
 }
 
 /// Fails if a source job was cancelled, and warns if it has failed units.
 async fn check_sources(
     context: &Context,
     session: &Session,
-    sources: &BTreeMap<u64, SourceJob>,
+    sources: &[u64],
 ) -> Result<(), Failure> {
-    for job in sources.keys().copied() {
+    for job in sources.iter().copied() {
         let state = session.jobs().get(v1::GetJobRequest { job }).await?.into_inner();
         let v1::UnitCounts { failed, cancelled, total, .. } = state.units.unwrap_or_default();
         if cancelled > 0 {
@@ -189,14 +234,13 @@ pub(crate) async fn read(path: PathBuf, secret: JobSecret) -> Result<JobFile, Fa
 }
 
 /// For a resubmitted job: fails if it was cancelled, and warns if it has failed units.
-async fn check_existing(context: &Context, session: &Session, job: u64) -> Result<(), Failure> {
-    let job = session.jobs().get(v1::GetJobRequest { job }).await?.into_inner();
+fn check_existing(context: &Context, job: &v1::Job) -> Result<(), Failure> {
     let v1::UnitCounts { failed, cancelled, total, .. } = job.units.unwrap_or_default();
     let id = job.id;
-    if cancelled > 0 {
+    if cancelled > 0 && job.state() != v1::JobState::Open {
         let hint = format!(
             "`manyhands retry {id}` computes the unfinished and failed units; to recompute all \
-             units, change `name` in the job file"
+             units, submit with --fresh"
         );
         return Err(Failure::failed(format!("job {id} was cancelled")).hint(hint));
     }
@@ -205,46 +249,6 @@ async fn check_existing(context: &Context, session: &Session, job: u64) -> Resul
             "job {id} has failed units ({failed} of {total}): `manyhands fetch {id}` shows the \
              errors, and `manyhands retry {id}` recomputes them"
         ));
-    }
-    Ok(())
-}
-
-fn print_submitted(context: &Context, submitted: &Submitted) -> Result<(), Failure> {
-    let Submitted { job, name, units, .. } = submitted;
-    if submitted.existed {
-        return context.terminal.line(&format!("this job already exists: job {job}, {name}"));
-    }
-    let (units, verification) = (counted(*units, "unit"), submitted.verification());
-    context.terminal.line(&format!("submitted job {job}: {name}, {units}, {verification}"))?;
-    if let Some(plan) = &submitted.plan {
-        context.terminal.line(plan)?;
-    }
-    submitted.print_cost(context.terminal, "");
-    let (blobs, bytes) =
-        (counted(submitted.uploaded_blobs, "blob"), Size(submitted.uploaded_bytes));
-    context.terminal.note(&format!("uploaded {blobs}, {bytes}"));
-    Ok(())
-}
-
-fn print_reuse(
-    context: &Context,
-    submitted: &Submitted,
-    has_seed: bool,
-    earlier: Option<u64>,
-) -> Result<(), Failure> {
-    if let Some(job) = earlier.filter(|_| !submitted.existed) {
-        context.terminal.note(&format!(
-            "job {job} ran the same program; submit again with `--reuse {job}` to reuse its \
-             results for identical units"
-        ));
-    }
-    let Some(reused) = submitted.reused else { return Ok(()) };
-    context.terminal.line(&format!("reused {reused} of {}", counted(submitted.units, "unit")))?;
-    if reused > 0 && !has_seed {
-        context.terminal.note(
-            "the job has no `seed`: if the program uses random numbers, the reused results may \
-             differ from recomputed ones",
-        );
     }
     Ok(())
 }

@@ -122,7 +122,9 @@ async fn reconnect(context: &Context) -> Session {
 pub(crate) fn print_outcome(context: &Context, job: &v1::Job) -> Result<(), Failure> {
     print_warnings(context, job);
     let units = job.units.unwrap_or_default();
-    let done = format!("{} of {} done", units.done, counted(units.total, "unit"));
+    let mut done = format!("{} of {} done", units.done, counted(units.total, "unit"));
+    done.extend((job.reused > 0).then(|| format!(" ({} reused)", job.reused)));
+    done.extend((units.skipped > 0).then(|| format!(", {} skipped", units.skipped)));
     if units.failed > 0 || units.cancelled > 0 {
         let message = format!(
             "job {} is {}: {done}, {} failed, {} cancelled",

@@ -10,7 +10,7 @@ use manyhands_os::disk;
 use tempfile::NamedTempFile;
 
 use super::FetchError;
-use crate::layout::{INDEX_FILE, LOST, TEMPORARY, titles};
+use crate::layout::{INDEX_FILE, LOST, MISSING, TEMPORARY, titles};
 use crate::overwrite::{is_contained, rename_to_backup};
 
 /// Writes the table to a temporary file, which [`Index::finish`] renames.
@@ -58,6 +58,11 @@ impl<'a> Index<'a> {
         self.write_row(unit, &["done", "", "", "", ""])
     }
 
+    /// Adds a row for a declared output that a unit did not write.
+    pub(super) fn add_unwritten(&mut self, unit: u32, output: &str) -> Result<(), FetchError> {
+        self.write_row(unit, &[MISSING, output, "", "", ""])
+    }
+
     pub(super) fn add_failure(&mut self, unit: u32, reason: &str) -> Result<(), FetchError> {
         self.write_row(unit, &[&failed_outcome(reason), "", "", "", ""])
     }
@@ -79,9 +84,8 @@ impl<'a> Index<'a> {
             // Rows of lost outputs and failed units are expected to change.
             let is_data = |line: &[u8]| {
                 let line = String::from_utf8_lossy(line);
-                ![&format!(",{LOST},"), &format!(",{TEMPORARY},"), ",failed: ", ",\"failed: "]
-                    .iter()
-                    .any(|it| line.contains(it))
+                ![LOST, MISSING, TEMPORARY].iter().any(|it| line.contains(&format!(",{it},")))
+                    && ![",failed: ", ",\"failed: "].iter().any(|it| line.contains(it))
             };
             let is_replaceable = path.is_file() && is_contained(&path, file.path(), is_data)?;
             let is_backed_up = !is_replaceable && rename_to_backup(&path)?.is_some();

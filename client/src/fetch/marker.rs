@@ -1,7 +1,8 @@
 //! Marks a results folder with its job, so that one job cannot overwrite another's outputs.
 
 use std::fs::{self, File};
-use std::io::{self, Read as _};
+use std::io::ErrorKind::{NotADirectory, NotFound};
+use std::io::Read as _;
 use std::path::Path;
 
 use manyhands_core::job::manifest::Manifest;
@@ -10,27 +11,38 @@ use manyhands_proto::convert::encode_manifest;
 use super::FetchError;
 
 /// Contains the job's manifest digest. Folders written by earlier releases have no marker.
-const MARKER_FILE: &str = ".manyhands-job";
+pub(super) const JOB_FILE: &str = ".manyhands-job";
+
+/// In the folder of a stage: contains the name of its workflow.
+pub(super) const WORKFLOW_FILE: &str = ".manyhands-workflow";
 
 /// Upper bound on the size of a marker file.
-const BYTES_MAX: u64 = 256;
+const BYTES_MAX: u64 = 1_024;
+
+/// The text of a marker, if the folder has it.
+pub(super) fn read(dir: &Path, name: &str) -> Result<Option<String>, FetchError> {
+    let (path, mut text) = (dir.join(name), String::new());
+    match File::open(&path).and_then(|file| file.take(BYTES_MAX).read_to_string(&mut text)) {
+        Ok(_) => Ok(Some(text.trim().to_owned())),
+        Err(error) if matches!(error.kind(), NotFound | NotADirectory) => Ok(None),
+        Err(error) => Err(FetchError::Index { path, error }),
+    }
+}
+
+/// Creates `dir`, and writes a marker.
+pub(super) fn write(dir: &Path, name: &str, text: &str) -> Result<(), FetchError> {
+    let path = dir.join(name);
+    let result = fs::create_dir_all(dir).and_then(|()| fs::write(&path, format!("{text}\n")));
+    result.map_err(|error| FetchError::Index { path, error })
+}
 
 /// Creates and marks `dir`, or checks that its existing marker belongs to this job.
 pub(super) fn claim(dir: &Path, manifest: &Manifest) -> Result<(), FetchError> {
-    let (_, digest) = encode_manifest(manifest)?;
-    let (path, digest) = (dir.join(MARKER_FILE), digest.to_string());
-    let io_error = |error| FetchError::Index { path: path.clone(), error };
-    match File::open(&path) {
-        Ok(file) => {
-            let mut marker = String::new();
-            file.take(BYTES_MAX).read_to_string(&mut marker).map_err(io_error)?;
-            // `Taken`: the folder contains the outputs of another job.
-            if marker.trim() == digest { Ok(()) } else { Err(FetchError::Taken(dir.to_owned())) }
-        }
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            fs::create_dir_all(dir).map_err(io_error)?;
-            fs::write(&path, digest + "\n").map_err(io_error)
-        }
-        Err(error) => Err(io_error(error)),
+    let digest = encode_manifest(manifest)?.1.to_string();
+    match read(dir, JOB_FILE)? {
+        Some(marker) if marker == digest => Ok(()),
+        // `Taken`: the folder contains the outputs of another job.
+        Some(_) => Err(FetchError::Taken(dir.to_owned())),
+        None => write(dir, JOB_FILE, &digest),
     }
 }

@@ -59,6 +59,18 @@ pub struct Reason {
     pub units: u32,
 }
 
+/// A declared output that some units did not write, although they succeeded.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Unwritten {
+    /// Its name or pattern in the first of those units.
+    pub output: String,
+    /// That unit.
+    pub first: u32,
+    /// The number of those units.
+    pub units: u32,
+}
+
 /// An error during a fetch. Downloaded files remain, and the next fetch gets the rest.
 #[derive(Debug, Error)]
 pub enum FetchError {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use manyhands_core::base::limits::{AXES_MAX, AXIS_VALUES_MAX};
-use manyhands_core::job::manifest::{Axis, Template, Values};
+use manyhands_core::job::manifest::{Axis, StageError, Values};
 use toml::{Spanned, Value};
 
 use super::error::{JobFileError, Problem};
@@ -11,7 +11,8 @@ use super::files::Files;
 use super::source::SourceText;
 use super::{raw, table};
 
-/// Returns the axes in file order, and appends warnings about their tables to `warnings`.
+/// Returns the axes that do not depend on results, in file order. Appends warnings about their
+/// tables to `warnings`.
 pub(super) fn axes(
     source: &SourceText,
     files: &mut Files<'_>,
@@ -19,7 +20,8 @@ pub(super) fn axes(
     warnings: &mut Vec<String>,
 ) -> Result<Vec<Axis>, JobFileError> {
     let columns = column_placeholders(source, raw);
-    raw.iter().map(|axis| parse_axis(source, files, axis, &columns, warnings)).collect()
+    let known = raw.iter().filter(|axis| axis.get_ref().stage.is_none());
+    known.map(|axis| parse_axis(source, files, axis, &columns, warnings)).collect()
 }
 
 /// The lower-case `{placeholders}` that match no axis, and so are probably table column names.
@@ -35,27 +37,6 @@ fn column_placeholders(source: &SourceText, axes: &[Spanned<raw::Axis>]) -> BTre
         .collect()
 }
 
-/// Renames each table column that matches a placeholder in `texts` except for letter case.
-pub(super) fn match_column_case<'a>(axes: &mut [Axis], texts: impl Iterator<Item = &'a str>) {
-    let templates: Vec<Template> = texts.filter_map(|text| Template::parse(text).ok()).collect();
-    for name in templates.iter().flat_map(Template::axes) {
-        if axes.iter().any(|axis| axis.name == name || axis.titles().any(|it| it == name)) {
-            continue;
-        }
-        let tables = axes.iter_mut().filter_map(|axis| match &mut axis.values {
-            Values::Table(table) => Some(table),
-            Values::List(_) | Values::Range { .. } | Values::Files(_) => None,
-        });
-        for table in tables {
-            let is_match = |title: &&String| title.to_lowercase() == name.to_lowercase();
-            let matching: Vec<String> = table.columns().iter().filter(is_match).cloned().collect();
-            if let [only] = matching.as_slice() {
-                table.rename(only, name);
-            }
-        }
-    }
-}
-
 fn parse_axis(
     source: &SourceText,
     files: &mut Files<'_>,
@@ -64,6 +45,10 @@ fn parse_axis(
     warnings: &mut Vec<String>,
 ) -> Result<Axis, JobFileError> {
     let axis = raw.get_ref();
+    if axis.lines.is_some() || axis.columns.is_some() {
+        let error = StageError::Unsupported("axis: `lines` and `columns` need `stage`");
+        return Err(source.stage_error(raw.span(), error));
+    }
     let values = match (&axis.values, &axis.range, &axis.files, &axis.table) {
         (Some(values), None, None, None) => list(source, values.get_ref())?,
         (None, Some(range), None, None) => {

@@ -1,231 +1,188 @@
-//! Converts inputs that come from other units into dependencies, and adds the axes they imply.
-//! A *producer* is the stage or job that is read. A *generation* is one step of an iteration.
+//! Links a stage to the stages and jobs that it reads, which gives its axes and dependencies.
 
-mod selection;
+mod keys;
+mod planner;
 
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use manyhands_core::base::digest::Digest;
-use manyhands_core::job::manifest::dependency::Origin;
-use manyhands_core::job::manifest::output_pattern::{is_pattern, matches};
-use manyhands_core::job::manifest::{Dependency, Draft, Source};
-use manyhands_core::unit::results::STDOUT;
+use manyhands_core::job::manifest::dependency::{AxisMatch, Origin, Selection};
+use manyhands_core::job::manifest::output_pattern::is_pattern;
+use manyhands_core::job::manifest::parameters::placeholders;
+use manyhands_core::job::manifest::plan::{FanOut, PlannedInput, StagePlan};
+use manyhands_core::job::manifest::{Axis, Dependency, Draft, Role, StageError};
+use manyhands_core::job::stage::{ExpandError, LinkError, LinkProblem, Linked, example_axis, link};
 use toml::Spanned;
 
-use self::selection::{Producer, StageAxes};
+use self::planner::{Planned, Planner, THIS_JOB};
 use super::files::Files;
-use super::inputs::{CHOICES, relative};
 use super::job::Upstream;
-use super::raw::{Input, RawJob};
+use super::raw::RawJob;
 use super::source::SourceText;
 use super::workflow_error::{WorkflowError, choices};
-use super::{JobFileError, Problem};
+use super::{JobFileError, Problem, fan_out, outputs};
 
-/// Key names, each with whether the key is set.
-type Keys<'a> = &'a [(&'static str, bool)];
+/// How a stage is connected to other units.
+#[derive(Default)]
+pub(super) struct Connections {
+    pub(super) dependencies: Vec<Dependency>,
+    pub(super) role: Role,
+    /// Whether it needs a profile with named inputs.
+    pub(super) needs_names: bool,
+}
 
-/// Returns a job's dependencies, and reorders its axes: first the axis that counts generations,
-/// then the axes inherited from the jobs that it reads, and then the job's own axes.
+/// Links a stage, and reorders its axes: first the axis that counts generations, then the axes
+/// inherited from the jobs that it reads, and then its own.
 pub(super) fn resolve(
     source: &SourceText,
     files: &mut Files<'_>,
     raw: &RawJob,
     upstream: &Upstream<'_>,
     draft: &mut Draft,
-) -> Result<Vec<Dependency>, JobFileError> {
-    let inputs = raw.dependent_inputs();
-    if inputs.is_empty() {
-        return Ok(Vec::new());
+) -> Result<Connections, JobFileError> {
+    let (fan_out, optional) = (fan_out::resolve(source, raw, upstream)?, outputs::optional(raw));
+    let (planner, mut planned) =
+        (Planner { source, upstream, outputs: [&draft.outputs, &optional] }, Vec::new());
+    let generations = generations(source, raw, &draft.axes)?;
+    for (input, is_stdin) in &raw.dependent_inputs() {
+        planned.extend(planner.plan(input, *is_stdin, files)?);
     }
-    let axes = StageAxes::new(source, raw, std::mem::take(&mut draft.axes))?;
-    let mut resolver =
-        Resolver { source, upstream, own_outputs: &draft.outputs, axes, list: Vec::new() };
-    for (input, is_stdin) in &inputs {
-        resolver.input(input, *is_stdin, files)?;
+    if planned.is_empty() && fan_out.is_none() {
+        return Ok(Connections::default());
     }
-    let Resolver { axes, mut list, .. } = resolver;
-    draft.axes = axes.finish(&mut list);
-    // `manyhands check` needs the files of inherited axes.
-    let axis_files: BTreeSet<Digest> =
-        draft.axes.iter().flat_map(selection::files).map(|file| file.digest).collect();
-    let blobs = upstream.stages.iter().flat_map(|stage| &stage.job.blobs);
-    blobs.filter(|blob| axis_files.contains(&blob.digest)).for_each(|blob| files.add(blob.clone()));
-    Ok(list)
+    let inputs = planned.iter().map(|it| it.input.clone()).chain(fan_out.iter().map(control_input));
+    let plan =
+        StagePlan { axes: draft.axes.clone(), generations, inputs: inputs.collect(), fan_out };
+    let sources = upstream.sources();
+    let read = || plan.sources().filter_map(|digest| sources.get(&digest)).map(|it| it.manifest);
+    let is_deferred = plan.fan_out.is_some() || read().any(|source| source.plan().is_some());
+    let span = raw.fan_outs().next().map_or_else(|| planned[0].raw.span(), Spanned::span);
+    let example = plan.fan_out.as_ref().map(|it| example_axis(it, sources[&it.source].manifest));
+    let example = example.transpose().map_err(|error| too_large(source, span.clone(), &error))?;
+    let columns = raw.columns_read();
+    let columns: BTreeSet<&str> = columns.iter().map(|(name, _)| name.get_ref().as_str()).collect();
+    let Linked { axes, dependencies } = match link(&plan, example, &sources, &columns, is_deferred)
+    {
+        Ok(Some(linked)) => linked,
+        Ok(None) => {
+            let error = StageError::Unsupported("input.at: no unit has these values");
+            return Err(source.stage_error(span, error));
+        }
+        Err(error) => return Err(link_error(source, &planned, (span, &plan.axes), error)),
+    };
+    for (planned, dependency) in planned.iter().zip(&dependencies) {
+        check_input(source, planned, (dependency, &axes), is_deferred)?;
+    }
+    let needs_names = is_deferred
+        || read().any(|source| source.may_skip())
+        || dependencies.iter().any(|dependency| needs_names(dependency, &axes));
+    let role = if is_deferred { Role::Deferred(Box::new(plan)) } else { Role::Plain };
+    draft.axes = axes;
+    Ok(Connections { dependencies, role, needs_names })
 }
 
-struct Resolver<'a> {
-    source: &'a SourceText,
-    upstream: &'a Upstream<'a>,
-    own_outputs: &'a [String],
-    axes: StageAxes<'a>,
-    list: Vec<Dependency>,
+/// The name of the axis that counts generations, if an input has `previous`.
+fn generations(
+    source: &SourceText,
+    raw: &RawJob,
+    axes: &[Axis],
+) -> Result<Option<String>, JobFileError> {
+    let mut generations: Option<String> = None;
+    for written in raw.origins().into_iter().filter_map(|input| input.previous) {
+        let (span, name) = (written.span(), written.into_inner());
+        if !axes.iter().any(|axis| axis.name == name) {
+            return Err(source.error(span, unknown_axis("previous", THIS_JOB, name, axes)));
+        }
+        if let Some(other) = generations.replace(name.clone()).filter(|other| *other != name) {
+            return Err(source.error(span, WorkflowError::TwoGenerationAxes(other).into()));
+        }
+    }
+    Ok(generations)
 }
 
-impl<'a> Resolver<'a> {
-    fn fail<T>(&self, span: Range<usize>, error: WorkflowError) -> Result<T, JobFileError> {
-        Err(self.source.error(span, error.into()))
-    }
+/// Makes each unit depend on the unit that wrote its values, so that it fails if that one did.
+fn control_input(fan_out: &FanOut) -> PlannedInput {
+    let selection = Selection::Grid(Vec::new());
+    let origin = Origin::Stage { manifest: fan_out.source, selection, is_first_only: false };
+    let dependency =
+        Dependency { is_control: true, ..Dependency::new(origin, fan_out.output.clone(), None) };
+    PlannedInput { dependency, gathers: false, group_by: Vec::new(), at: Default::default() }
+}
 
-    fn input(
-        &mut self,
-        raw: &Spanned<Input>,
-        is_stdin: bool,
-        files: &mut Files<'_>,
-    ) -> Result<(), JobFileError> {
-        self.check_keys(raw, false)?;
-        let input = raw.get_ref();
-        let path =
-            input.path.as_ref().map(|path| relative("/in/", path.get_ref().trim_end_matches('/')));
-        let default = if is_stdin { Some(STDOUT) } else { path.as_deref() };
-        if let Some(producer) = self.producer(input)? {
-            let mut dependency = self.dependency_on(raw, &producer, default, false)?;
-            // A dependency `gathers` if a unit reads several predecessors through it.
-            let default_path =
-                if dependency.gathers() { producer.folder } else { dependency.output.clone() };
-            dependency.path = (!is_stdin).then(|| path.unwrap_or(default_path));
-            self.list.push(dependency);
-            return Ok(());
-        }
-        let output = self.output(raw, "this job", self.own_outputs, default)?;
-        let path = (!is_stdin).then(|| path.unwrap_or_else(|| output.clone()));
-        let mut first = None;
-        if let Some(raw) = input.first.as_deref() {
-            self.check_keys(raw, true)?;
-            let input = raw.get_ref();
-            if let Some(producer) = self.producer(input)? {
-                let dependency = self.dependency_on(raw, &producer, Some(&output), true)?;
-                self.list.push(Dependency { path: path.clone(), ..dependency });
-            }
-            let file =
-                input.file.as_ref().map(|file| files.file("input.first.file", file)).transpose()?;
-            first = file
-                .map(Source::Fixed)
-                .or_else(|| input.axis.clone().map(|it| Source::Axis(it.into_inner())));
-        }
-        self.list.push(Dependency { origin: Origin::Previous { first }, output, path });
-        Ok(())
-    }
+/// Whether the dependency uses a feature that needs named inputs.
+fn needs_names(dependency: &Dependency, axes: &[Axis]) -> bool {
+    let gathered = || dependency.matches().iter().filter_map(AxisMatch::axis);
+    let is_own = |name: &str| axes.iter().any(|axis| axis.defines(name));
+    let is_gathered =
+        |name: &str| gathered().any(|axis| axis.titles().chain([&*axis.name]).any(|it| it == name));
+    let is_parameter = |name: &str| is_own(name) || gathered().any(|axis| axis.defines(name));
+    dependency.needs_names()
+        || is_pattern(&dependency.output)
+        || placeholders(&dependency.output).any(is_parameter)
+        || dependency
+            .path
+            .iter()
+            .flat_map(|it| placeholders(it))
+            .any(|it| is_parameter(it) && !is_gathered(it))
+}
 
-    /// Checks that an input, or its `first` table, has exactly one origin and no unrelated keys.
-    fn check_keys(&self, raw: &Spanned<Input>, is_first: bool) -> Result<(), JobFileError> {
-        let input = raw.get_ref();
-        let has_producer = input.stage.is_some() || input.job.is_some();
-        let origins = [
-            input.file.is_some(),
-            input.files.is_some(),
-            input.axis.is_some(),
-            input.stage.is_some(),
-            input.job.is_some(),
-            input.previous.is_some(),
-        ];
-        if origins.into_iter().filter(|is_set| *is_set).count() != 1 {
-            let (key, choices) = if is_first {
-                ("input.first", "`file`, `axis`, `stage` and `job`")
-            } else {
-                ("input", CHOICES)
-            };
-            return Err(self.source.error(raw.span(), Problem::OneOf { key, choices }));
-        }
-        let selectors = [
-            ("gather", input.gather),
-            ("group_by", input.group_by.is_some()),
-            ("pairs", input.pairs.is_some()),
-            ("at", !input.at.is_empty()),
-        ];
-        let forbidden_in_first = [
-            ("path", input.path.is_some()),
-            ("files", input.files.is_some()),
-            ("previous", input.previous.is_some()),
-        ];
-        let rules: [(bool, Keys<'_>, &str); 6] = [
-            (!has_producer, &selectors, "without `stage` or `job`"),
-            (
-                !has_producer && input.previous.is_none(),
-                &[("output", input.output.is_some())],
-                "without `stage`, `job` or `previous`",
-            ),
-            (input.previous.is_none(), &[("first", input.first.is_some())], "without `previous`"),
-            (is_first, &forbidden_in_first, "in `first`"),
-            (is_first, &selectors[..3], "in `first`, which must name a single file"),
-            (input.pairs.is_some(), &[selectors[0], selectors[1], selectors[3]], "with `pairs`"),
-        ];
-        for (_, keys, context) in rules.into_iter().filter(|(applies, ..)| *applies) {
-            if let Some((key, _)) = keys.iter().find(|(_, is_set)| *is_set) {
-                return self.fail(raw.span(), WorkflowError::Misplaced { key, place: context });
-            }
-        }
-        Ok(())
+/// Refuses what would fail every unit.
+fn check_input(
+    source: &SourceText,
+    Planned { raw, producer, .. }: &Planned<'_>,
+    (dependency, axes): (&Dependency, &[Axis]),
+    is_deferred: bool,
+) -> Result<(), JobFileError> {
+    if is_deferred && raw.get_ref().pairs.is_some() {
+        let place = "in a stage whose units depend on results";
+        return Err(
+            source.error(raw.span(), WorkflowError::Misplaced { key: "pairs", place }.into())
+        );
     }
+    let known = || axes.iter().chain(dependency.matches().iter().filter_map(AxisMatch::axis));
+    let unknown = placeholders(&dependency.output).find(|name| !known().any(|it| it.defines(name)));
+    let is_literal = producer
+        .as_ref()
+        .is_some_and(|it| it.manifest.draft().outputs.contains(&dependency.output));
+    let Some(name) = unknown.filter(|_| !is_literal && raw.get_ref().output.is_some()) else {
+        return Ok(());
+    };
+    let problem =
+        format!("is not a parameter; there are: {}", choices(known().flat_map(Axis::titles)));
+    let error = StageError::Entry { key: "input.output", name: name.to_owned(), problem };
+    Err(source.stage_error(raw.span(), error))
+}
 
-    fn producer(&self, input: &Input) -> Result<Option<Producer<'a>>, JobFileError> {
-        if let Some(number) = &input.job {
-            let Some(job) = self.upstream.jobs.get(number.get_ref()) else {
-                return self.fail(number.span(), WorkflowError::UnknownJob(*number.get_ref()));
-            };
-            let (label, folder) = (format!("job {number}"), format!("job-{number}"));
-            let (manifest, digest) = (&job.manifest, job.digest);
-            return Ok(Some(Producer { label, folder, manifest, digest }));
-        }
-        // Stages are sorted by dependency, so the named stage is already resolved.
-        let name = input.stage.as_ref().map(Spanned::get_ref);
-        Ok(self.upstream.stages.iter().find(|stage| Some(&stage.name) == name).map(|stage| {
-            Producer {
-                label: format!("stage `{}`", stage.name),
-                folder: stage.name.clone(),
-                manifest: &stage.job.manifest,
-                digest: stage.job.digest,
-            }
-        }))
-    }
+fn unknown_axis(key: &'static str, origin: &str, name: String, axes: &[Axis]) -> Problem {
+    let known = choices(axes.iter().flat_map(Axis::titles));
+    WorkflowError::UnknownAxis { key, origin: origin.to_owned(), name, known }.into()
+}
 
-    /// Builds the dependency. The caller sets its path.
-    fn dependency_on(
-        &mut self,
-        raw: &Spanned<Input>,
-        producer: &Producer<'_>,
-        default: Option<&str>,
-        is_first_only: bool,
-    ) -> Result<Dependency, JobFileError> {
-        let selection = self.axes.select(raw, producer, is_first_only)?;
-        let origin = Origin::Stage { manifest: producer.digest, selection, is_first_only };
-        let mut dependency = Dependency { origin, output: String::new(), path: None };
-        // The path of gathered outputs is a folder or a template, so it cannot be an output's name.
-        let default = default.filter(|_| !dependency.gathers());
-        dependency.output =
-            self.output(raw, &producer.label, &producer.manifest.draft().outputs, default)?;
-        Ok(dependency)
-    }
+fn too_large(source: &SourceText, span: Range<usize>, error: &ExpandError) -> JobFileError {
+    let problem = format!("cannot be used here: {error}");
+    source.stage_error(span, StageError::Entry { key: "axis", name: "stage".to_owned(), problem })
+}
 
-    /// Chooses the output to read: the `output` key, else `default` if that is an output, else the
-    /// producer's only output.
-    fn output(
-        &self,
-        raw: &Spanned<Input>,
-        origin: &str,
-        outputs: &[String],
-        default: Option<&str>,
-    ) -> Result<String, JobFileError> {
-        let is_output = |name: &str| name == STDOUT || outputs.iter().any(|it| matches(it, name));
-        let (origin, known) =
-            (origin.to_owned(), choices(outputs.iter().map(String::as_str).chain([STDOUT])));
-        if let Some(output) = &raw.get_ref().output {
-            let name = relative("/out/", output.get_ref());
-            return match name {
-                name if is_pattern(&name) || name.ends_with('/') => {
-                    self.fail(output.span(), WorkflowError::NotOneFile(name))
-                }
-                name if is_output(&name) => Ok(name),
-                name => {
-                    self.fail(output.span(), WorkflowError::UnknownOutput { origin, name, known })
-                }
-            };
+/// Locates and words an error of linking. `own` has the span for the fan-out, and the stage's axes.
+fn link_error(
+    source: &SourceText,
+    planned: &[Planned<'_>],
+    own: (Range<usize>, &[Axis]),
+    LinkError { input, problem }: LinkError,
+) -> JobFileError {
+    let (raw, producer) =
+        planned.get(input).map_or((None, None), |it| (Some(&it.raw), it.producer.as_ref()));
+    let (origin, axes) =
+        producer.map_or((THIS_JOB, own.1), |it| (&it.label, &it.manifest.draft().axes));
+    let problem = match problem {
+        LinkProblem::UnknownParameter(key, name) => unknown_axis(key, origin, name, axes),
+        LinkProblem::UnknownValue(axis, value) => {
+            WorkflowError::UnknownValue { axis, value }.into()
         }
-        match (default.filter(|name| is_output(name)), outputs) {
-            (Some(name), _) => Ok(name.to_owned()),
-            (None, []) => Ok(STDOUT.to_owned()),
-            (None, [only]) if !is_pattern(only) => Ok(only.clone()),
-            (None, _) => self.fail(raw.span(), WorkflowError::WhichOutput { origin, known }),
+        LinkProblem::AxisConflict(axis) => {
+            WorkflowError::AxisConflict { origin: origin.to_owned(), axis }.into()
         }
-    }
+        LinkProblem::Invalid(error) => error.into(),
+    };
+    source.error(raw.map_or(own.0, Spanned::span), problem)
 }

@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use manyhands_core::job::manifest::ManifestError;
 use manyhands_core::job::manifest::dependency::DependencyError;
+use manyhands_core::job::manifest::{ManifestError, StageError};
 use toml::Spanned;
 
 use super::inputs::relative;
@@ -24,6 +24,13 @@ pub(super) fn span(raw: &RawJob, error: &ManifestError) -> Option<Range<usize>> 
         ManifestError::Dependency(_) => {
             raw.dependent_inputs().first().map(|(input, _)| input.span())
         }
+        ManifestError::Stage(StageError::StopOutput(_) | StageError::StopWithConfidence) => {
+            raw.stop.as_ref().map(Spanned::span)
+        }
+        ManifestError::Stage(StageError::NoSuchInput(pattern)) => {
+            raw.args.iter().find(|arg| arg.get_ref().contains(pattern)).map(Spanned::span)
+        }
+        ManifestError::Stage(_) => field_span(raw, "input"),
         ManifestError::Policy(error) => policy_span(raw, error.field),
         ManifestError::OutOfBounds { field, .. } => field_span(raw, field),
         ManifestError::Twice { field, name } => duplicate_span(raw, field, name),
@@ -62,6 +69,7 @@ fn field_span(raw: &RawJob, field: &str) -> Option<Range<usize>> {
         }
         "input" => raw.dependent_inputs().first().map(|(input, _)| input.span()),
         "outputs" => raw.outputs.first().map(Spanned::span),
+        "stop" => raw.stop.as_ref().map(Spanned::span),
         "stdin" => raw.stdin.as_ref().map(Spanned::span),
         "axis" => axis_span(raw, rest.trim().trim_matches('"')),
         _ if matches!(field, "axes" | "an axis name") => raw.axis.first().map(Spanned::span),

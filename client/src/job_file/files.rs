@@ -69,6 +69,11 @@ impl<'a> Files<'a> {
         Ok(self.source.folder().join(path.get_ref()))
     }
 
+    /// Whether the job file may refer to `path`, and something exists there.
+    pub(super) fn exists(&self, path: &str) -> bool {
+        self.scope.allows(path) && self.source.folder().join(path).exists()
+    }
+
     fn check_scope(&self, path: &str, span: Range<usize>) -> Result<(), JobFileError> {
         let outside = || self.source.error(span, Problem::Outside(path.to_owned()));
         self.scope.allows(path).then_some(()).ok_or_else(outside)

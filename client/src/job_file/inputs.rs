@@ -8,6 +8,7 @@ use super::error::{JobFileError, Problem};
 use super::files::Files;
 use super::raw;
 use super::source::SourceText;
+use super::workflow_error::WorkflowError;
 
 /// The keys of which an `[[input]]` must have exactly one.
 pub(super) const CHOICES: &str =
@@ -35,6 +36,10 @@ fn expand(
     let fail = |problem| source.error(raw.span(), problem);
     let input = raw.get_ref();
     let path = input.path.as_ref().map(|path| relative("/in/", path.get_ref()));
+    if input.optional && input.axis.is_none() {
+        let error = WorkflowError::Misplaced { key: "optional", place: "with `file` or `files`" };
+        return Err(fail(error.into()));
+    }
     match (&input.file, &input.files, &input.axis) {
         (Some(file), None, None) => {
             let artefact = files.file("input.file", file)?;
@@ -72,7 +77,7 @@ pub(super) fn relative(folder: &str, path: &str) -> String {
 }
 
 /// Converts an entry of `outputs` into its manifest form. A trailing slash selects a folder.
-fn output_pattern(path: &str) -> String {
+pub(super) fn output_pattern(path: &str) -> String {
     let path = relative("/out/", path);
     match path.strip_suffix('/') {
         Some(folder) => format!("{folder}/**"),

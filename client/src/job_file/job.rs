@@ -6,6 +6,7 @@ use bytes::Bytes;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_core::job::private::JobSecret;
+use manyhands_core::job::stage;
 
 use super::Module;
 use crate::upload::LocalBlob;
@@ -56,5 +57,45 @@ pub(super) struct Upstream<'a> {
     /// Whether the file has stages.
     pub(super) is_stage: bool,
     pub(super) stages: &'a [Stage],
+    /// The optional outputs of each stage.
+    pub(super) optional: &'a [Vec<String>],
+    /// The paths of the tables of all stages, as the file has them.
+    pub(super) sheets: &'a [&'a str],
     pub(super) jobs: &'a BTreeMap<u64, SourceJob>,
+}
+
+/// A stage or job that is read.
+#[derive(Clone)]
+pub(super) struct Producer<'a> {
+    /// The name used in error messages.
+    pub(super) label: String,
+    /// The default folder of its gathered outputs.
+    pub(super) folder: String,
+    pub(super) manifest: &'a Manifest,
+    pub(super) digest: Digest,
+    /// The entries of its `outputs` that a unit need not write.
+    pub(super) optional: &'a [String],
+}
+
+impl<'a> Upstream<'a> {
+    /// The stage with this name. Stages are sorted by dependency, so it is already resolved.
+    pub(super) fn stage(&self, name: &str) -> Option<Producer<'a>> {
+        let mut stages = self.stages.iter().zip(self.optional);
+        let (Stage { job, .. }, optional) = stages.find(|(stage, _)| stage.name == name)?;
+        let (label, folder) = (format!("stage `{name}`"), name.to_owned());
+        Some(Producer { label, folder, manifest: &job.manifest, digest: job.digest, optional })
+    }
+
+    pub(super) fn job(&self, number: u64) -> Option<Producer<'a>> {
+        let SourceJob { manifest, digest } = self.jobs.get(&number)?;
+        let (label, folder) = (format!("job {number}"), format!("job-{number}"));
+        Some(Producer { label, folder, manifest, digest: *digest, optional: &[] })
+    }
+
+    /// All stages and jobs, by the digest of their manifest.
+    pub(super) fn sources(&self) -> stage::Sources<'a> {
+        let stages = self.stages.iter().map(|it| (it.job.digest, &it.job.manifest));
+        let all = stages.chain(self.jobs.values().map(|job| (job.digest, &job.manifest)));
+        all.map(|(digest, manifest)| (digest, stage::Producer { manifest, digest })).collect()
+    }
 }

@@ -32,7 +32,12 @@ pub(super) struct RawJob {
     /// `"*.png"`, and folders. Standard output is always returned, as `stdout`.
     #[serde(default)]
     pub(super) outputs: Vec<Spanned<String>>,
-    /// The sandbox profile, 2 to 5. Default: detected from the program and the job.
+    /// The entries of `outputs` that a unit need not write.
+    #[serde(default)]
+    pub(super) optional: Vec<Spanned<String>>,
+    /// When to skip the remaining units.
+    pub(super) stop: Option<Spanned<Stop>>,
+    /// The sandbox profile, 2 to 6. Default: detected from the program and the job.
     pub(super) profile: Option<Spanned<u32>>,
     /// Makes a unit's random numbers depend only on this number and the unit's parameters.
     pub(super) seed: Option<u64>,
@@ -74,6 +79,16 @@ fn missing_module() -> Spanned<String> {
     Spanned::new(0..0, String::new())
 }
 
+/// The `stop` table.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Stop {
+    /// An output that ends the trajectory of the unit that writes it, or else the job.
+    pub(super) output: Option<String>,
+    /// The number of failed units that ends the job.
+    pub(super) failures: Option<u32>,
+}
+
 /// How the sandbox runs the program.
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
 #[serde(rename_all = "lowercase")]
@@ -102,19 +117,21 @@ pub(super) struct Stdin {
     pub(super) file: Option<Spanned<String>>,
     /// The unit's file on this axis.
     pub(super) axis: Option<Spanned<String>>,
-    stage: Option<Spanned<String>>,
+    pub(super) stage: Option<Spanned<String>>,
     job: Option<Spanned<u64>>,
     previous: Option<Spanned<String>>,
-    output: Option<Spanned<String>>,
+    pub(super) output: Option<Spanned<String>>,
     #[serde(default)]
     at: BTreeMap<String, Spanned<toml::Value>>,
     first: Option<Box<Spanned<Input>>>,
+    #[serde(default)]
+    pub(super) optional: bool,
 }
 
 impl From<Stdin> for Input {
     fn from(stdin: Stdin) -> Self {
-        let Stdin { file, axis, stage, job, previous, output, at, first } = stdin;
-        Self { file, axis, stage, job, previous, output, at, first, ..Self::default() }
+        let Stdin { file, axis, stage, job, previous, output, at, first, optional } = stdin;
+        Self { file, axis, stage, job, previous, output, at, first, optional, ..Self::default() }
     }
 }
 
@@ -129,7 +146,7 @@ pub(super) struct Input {
     pub(super) file: Option<Spanned<String>>,
     /// Several files, the same for every unit.
     pub(super) files: Option<Spanned<Patterns>>,
-    /// The unit's file on this axis.
+    /// The unit's file on this axis, or in this column of a table.
     pub(super) axis: Option<Spanned<String>>,
     /// Read an output of this stage, and inherit its axes unless they are gathered or in `at`.
     pub(super) stage: Option<Spanned<String>>,
@@ -137,13 +154,12 @@ pub(super) struct Input {
     pub(super) job: Option<Spanned<u64>>,
     /// An output of the unit one step earlier on this axis, which counts the generations.
     pub(super) previous: Option<Spanned<String>>,
-    /// The output to read. Default: `path`, or else the only output.
+    /// The output to read: a file, a folder or a pattern. Default: `path`, or else the only output.
     pub(super) output: Option<Spanned<String>>,
-    /// With `stage` or `job`: one unit reads the outputs of all units.
+    /// One unit reads the outputs of all units of the stage, job or previous generation.
     #[serde(default)]
     pub(super) gather: bool,
-    /// With `stage` or `job`: one unit reads the outputs of all units with the same values on these
-    /// axes.
+    /// Like `gather`, for the units with the same values of these parameters.
     pub(super) group_by: Option<Spanned<Vec<Spanned<String>>>>,
     /// With `stage` or `job`: only the units with these values, such as `{ generation = "last" }`.
     #[serde(default)]
@@ -152,14 +168,21 @@ pub(super) struct Input {
     pub(super) pairs: Option<Vec<(u32, u32)>>,
     /// With `previous`: the input of the first generation. Default: nothing.
     pub(super) first: Option<Box<Spanned<Input>>>,
+    /// Whether a unit runs without this input if its cell is empty or its predecessor has no file.
+    #[serde(default)]
+    pub(super) optional: bool,
 }
 
 impl Input {
+    /// Whether it asks for the outputs of many units.
+    pub(super) fn gathers(&self) -> bool {
+        self.gather || self.group_by.is_some()
+    }
+
     /// Whether any key for reading other units' outputs is set.
     pub(super) fn is_dependent(&self) -> bool {
         let has_origin = self.stage.is_some() || self.job.is_some() || self.previous.is_some();
-        let selects =
-            self.gather || self.group_by.is_some() || self.pairs.is_some() || !self.at.is_empty();
+        let selects = self.gathers() || self.pairs.is_some() || !self.at.is_empty();
         has_origin || selects || self.output.is_some() || self.first.is_some()
     }
 }
@@ -181,9 +204,23 @@ impl RawJob {
             |mut input: Input| [input.first.take().map(|it| it.into_inner()), Some(input)];
         inputs.flat_map(with_first).flatten().collect()
     }
+
+    /// The axes and columns whose files the units read, each with whether that input is optional.
+    pub(super) fn columns_read(&self) -> Vec<(Spanned<String>, bool)> {
+        let stdin = self.stdin.iter().map(|it| it.get_ref().clone().into());
+        let inputs = self.input.iter().map(|it| it.get_ref().clone()).chain(stdin);
+        let inputs = inputs.filter(|input: &Input| !input.is_dependent()).chain(self.origins());
+        inputs.filter_map(|input| Some((input.axis?, input.optional))).collect()
+    }
+
+    /// The axes whose values another stage writes.
+    pub(super) fn fan_outs(&self) -> impl Iterator<Item = &Spanned<Axis>> {
+        self.axis.iter().filter(|axis| axis.get_ref().stage.is_some())
+    }
 }
 
-/// One `[[axis]]`: exactly one of `values`, `range`, `files` and `table`.
+/// One `[[axis]]`: exactly one of `values`, `range`, `files` and `table`, or with `stage` one of
+/// `files`, `table` and `lines`.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Axis {
@@ -196,6 +233,12 @@ pub(super) struct Axis {
     pub(super) files: Option<Spanned<Patterns>>,
     /// A CSV file with a header. Each row is one value of the axis.
     pub(super) table: Option<Spanned<String>>,
+    /// The stage whose outputs give the values.
+    pub(super) stage: Option<Spanned<String>>,
+    /// With `stage`: an output that has one value on each line.
+    pub(super) lines: Option<Spanned<String>>,
+    /// With `stage` and `table`: the columns that become parameters.
+    pub(super) columns: Option<Vec<String>>,
 }
 
 impl Axis {

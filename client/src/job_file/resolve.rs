@@ -4,17 +4,21 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use manyhands_core::base::time::Span;
-use manyhands_core::job::manifest::{Draft, Manifest, profile};
+use manyhands_core::job::manifest::{Draft, Manifest, ManifestError, profile};
 use manyhands_core::job::private::JobSecret;
+use manyhands_core::job::stage::{check_units, match_column_case};
 use manyhands_proto::convert::encode_manifest;
 use toml::Spanned;
 
+use super::dependencies::Connections;
 use super::files::Files;
 use super::job::{JobFile, Upstream};
 use super::path_scope::PathScope;
 use super::raw::RawJob;
 use super::source::SourceText;
-use super::{FileCache, JobFileError, axes, dependencies, error_span, inputs, policy};
+use super::{
+    FileCache, JobFileError, axes, dependencies, error_span, inputs, outputs, policy, sheets,
+};
 use crate::upload::{Content, LocalBlob};
 
 /// A `limits.cpu` above this shows that the scientist expects long units.
@@ -57,12 +61,14 @@ pub(super) fn resolve_job(
         policy: policy::policy(source, raw)?,
         secret: secret.map(|secret| secret.commitment()),
     };
-    let dependencies = dependencies::resolve(source, &mut files, raw, upstream, &mut draft)?;
-    let templates = draft.args.iter().chain(draft.env.values()).map(String::as_str);
-    axes::match_column_case(&mut draft.axes, templates);
+    let connections = dependencies::resolve(source, &mut files, raw, upstream, &mut draft)?;
+    let columns = raw.columns_read();
+    match_column_case(&mut draft, columns.iter().map(|(name, _)| name.get_ref().as_str()));
+    sheets::attach_files(source, &mut files, (raw, upstream), &mut draft.axes)?;
     let needs_newer_profile =
         upstream.is_stage || loaded.needs_newer_profile(&draft) || !program.fits_first_profile();
-    draft.app.profile = choose_profile(raw, needs_newer_profile, !dependencies.is_empty());
+    draft.app.profile = choose_profile(raw, &draft, needs_newer_profile, &connections);
+    warnings.extend(outputs::warnings(&draft));
     let is_long = raw.limits.cpu.is_some() && draft.policy.cpu_ms_max > LONG_UNIT;
     if is_long && program.is_command() && raw.checkpoint.is_none() {
         warnings.push(format!(
@@ -74,9 +80,7 @@ pub(super) fn resolve_job(
     let module = program.into_module(&mut draft.app);
     let content = Content::Memory(module.bytes.clone());
     files.add(LocalBlob { digest: draft.app.module, size_bytes: draft.app.module_bytes, content });
-    let manifest = Manifest::new(draft)
-        .map(|manifest| manifest.with_browsers(raw.browsers.unwrap_or(true)))
-        .and_then(|manifest| manifest.with_seed(raw.seed)?.with_dependencies(dependencies));
+    let manifest = build_manifest(draft, raw, connections, upstream);
     let manifest = manifest.map_err(|error| match error_span::span(raw, &error) {
         Some(span) => source.error(span, error.into()),
         None => source.file_error(error.into()),
@@ -89,11 +93,37 @@ pub(super) fn resolve_job(
     Ok((JobFile { manifest, encoded, digest, module, blobs, secret, doubts: warnings }, original))
 }
 
+fn build_manifest(
+    draft: Draft,
+    raw: &RawJob,
+    Connections { dependencies, role, .. }: Connections,
+    upstream: &Upstream<'_>,
+) -> Result<Manifest, ManifestError> {
+    let manifest = Manifest::new(draft)?
+        .with_browsers(raw.browsers.unwrap_or(true))
+        .with_seed(raw.seed)?
+        .with_dependencies(dependencies)?
+        .with_stop(outputs::stop(raw))?
+        .with_role(role)?;
+    check_units(&manifest, &upstream.sources()).map(|()| manifest)
+}
+
 /// Returns the sandbox profile that the job file sets, or else the lowest one that suffices.
-fn choose_profile(raw: &RawJob, needs_newer_profile: bool, is_dependent: bool) -> u32 {
+fn choose_profile(
+    raw: &RawJob,
+    draft: &Draft,
+    needs_newer_profile: bool,
+    connections: &Connections,
+) -> u32 {
+    let is_dependent = !connections.dependencies.is_empty();
+    let is_pipeline = connections.needs_names
+        || raw.stop.is_some()
+        || profile::has_table_files(draft)
+        || profile::has_pipeline_placeholders(draft);
     match raw.profile.as_ref().map(|profile| *profile.get_ref()) {
-        // Upgrading is safe: to a program, `DEPENDENT` is identical to `FURNISHED` (the profile
-        // that adds a working folder) and `SEEDED`.
+        // Upgrading is safe: to a program, all profiles from `FURNISHED` on (the one that adds a
+        // working folder) are identical.
+        None | Some(profile::FURNISHED..=profile::DEPENDENT) if is_pipeline => profile::PIPELINE,
         None | Some(profile::FURNISHED | profile::SEEDED) if is_dependent => profile::DEPENDENT,
         Some(explicit) => explicit,
         None if raw.seed.is_some() => profile::SEEDED,

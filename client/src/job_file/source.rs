@@ -3,6 +3,8 @@
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use manyhands_core::job::manifest::StageError;
+
 use super::error::{JobFileError, Location, Problem};
 
 /// A job file's text with its path.
@@ -39,6 +41,11 @@ impl SourceText {
         let line = before.matches('\n').count() + 1;
         let place = Location { file: self.path.clone(), line: Some(line) };
         JobFileError { place, problem: Box::new(problem) }
+    }
+
+    /// Like [`error`](Self::error), for a stage that cannot work.
+    pub(super) fn stage_error(&self, span: Range<usize>, error: StageError) -> JobFileError {
+        self.error(span, Problem::Manifest(error.into()))
     }
 
     /// Creates an error without a line number.

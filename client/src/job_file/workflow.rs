@@ -8,15 +8,15 @@ use std::path::Path;
 use manyhands_core::job::private::JobSecret;
 use toml::Spanned;
 
-use super::inputs::relative;
+use super::inputs::output_pattern;
 use super::job::{JobFile, SourceJob, Stage, Upstream};
 use super::path_scope::PathScope;
 use super::raw::RawJob;
 use super::resolve::{ReadContext, resolve_job};
 use super::source::SourceText;
 use super::text::{parse, read_text};
-use super::workflow_error::{WorkflowError, choices};
-use super::{FileCache, JobFileError, Problem};
+use super::workflow_error::WorkflowError;
+use super::{FileCache, JobFileError, Problem, fan_out, outputs};
 
 /// A parsed job file whose referenced files have not been read yet.
 #[derive(Debug)]
@@ -65,6 +65,8 @@ impl WorkflowFile {
                 let problem = Problem::Toml("missing field `module`".to_owned());
                 return Err(source.error(stage.name.span(), problem));
             }
+            outputs::check(&source, stage)?;
+            fan_out::rewrite_inputs(stage);
             let module = stage.module.get_mut();
             if !scope.allows(module) {
                 module.drain(..module.rfind(['/', '\\']).map_or(0, |at| at + 1));
@@ -80,6 +82,12 @@ impl WorkflowFile {
         inputs.filter_map(|input| input.job.map(Spanned::into_inner)).collect()
     }
 
+    /// For each stage, the entries of its `outputs` that a unit need not write.
+    #[must_use]
+    pub fn optional_outputs(&self) -> Vec<Vec<String>> {
+        self.stages.iter().map(|(_, stage)| outputs::optional(stage)).collect()
+    }
+
     /// Hashes the referenced files and builds the manifests, without network access. `jobs` must
     /// contain the jobs from [`jobs_read`](Self::jobs_read). `secret` encrypts private inputs.
     ///
@@ -92,26 +100,21 @@ impl WorkflowFile {
         jobs: &BTreeMap<u64, SourceJob>,
     ) -> Result<Workflow, JobFileError> {
         let context = ReadContext { source: &self.source, secret, scope: self.scope, cache };
-        let mut stages: Vec<Stage> = Vec::new();
+        let axes = self.stages.iter().flat_map(|(_, stage)| &stage.axis).map(Spanned::get_ref);
+        let tables = axes.filter(|axis| axis.stage.is_none()).flat_map(|axis| &axis.table);
+        let sheets: Vec<&str> = tables.map(|path| path.get_ref().as_str()).collect();
+        let (mut stages, optional) = (Vec::<Stage>::new(), &self.optional_outputs());
         for (name, raw) in &self.stages {
-            let upstream = Upstream { is_stage: !name.is_empty(), stages: &stages, jobs };
+            let is_stage = !name.is_empty();
+            let upstream = Upstream { is_stage, stages: &stages, optional, sheets: &sheets, jobs };
             let (job, original_module) = resolve_job(&context, raw, &upstream)?;
-            let temporary =
-                raw.temporary.iter().map(|it| relative("/out/", it.get_ref())).collect();
+            let temporary = raw.temporary.iter().map(|it| output_pattern(it.get_ref())).collect();
             stages.push(Stage { name: name.clone(), job, temporary, original_module });
         }
-        let workflow = Workflow { name: self.name.clone(), stages };
-        for (stage, (_, raw)) in workflow.stages.iter().zip(&self.stages) {
-            let read = workflow.outputs_read(stage);
-            let mut temporary = stage.temporary.iter().zip(&raw.temporary);
-            let unread = temporary.find(|(name, _)| !read.contains(name.as_str()));
-            if let Some((name, raw)) = unread {
-                let error =
-                    WorkflowError::UnreadTemporary { name: name.clone(), read: choices(read) };
-                return Err(self.source.error(raw.span(), error.into()));
-            }
+        for (stage, (_, raw)) in stages.iter().zip(&self.stages) {
+            outputs::check_temporary(&self.source, (stage, raw), &stages)?;
         }
-        Ok(workflow)
+        Ok(Workflow { name: self.name.clone(), stages })
     }
 }
 
@@ -130,18 +133,6 @@ impl Workflow {
     pub fn into_job(self, path: &Path) -> Result<JobFile, JobFileError> {
         let only = <[Stage; 1]>::try_from(self.stages).map(|[stage]| stage.job);
         only.map_err(|_stages| JobFileError::file_error(path, WorkflowError::NotOneJob.into()))
-    }
-
-    /// The outputs of a stage that its own later generations or other stages read.
-    fn outputs_read(&self, stage: &Stage) -> BTreeSet<&str> {
-        let mut read = BTreeSet::new();
-        for reader in self.stages.iter().map(|it| &it.job) {
-            let dependencies = reader.manifest.dependencies().list().iter();
-            let on_stage =
-                dependencies.filter(|it| it.source().unwrap_or(reader.digest) == stage.job.digest);
-            read.extend(on_stage.map(|it| it.output.as_str()));
-        }
-        read
     }
 }
 

@@ -65,7 +65,7 @@ pub enum WorkflowError {
         /// The available outputs.
         known: String,
     },
-    /// `output` is a pattern or a folder.
+    /// `output` is a pattern or a folder. Only earlier releases refuse that.
     #[error("input.output: {0:?} must be a single file; add one input for each file")]
     NotOneFile(String),
     /// No axis has this name.

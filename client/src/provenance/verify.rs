@@ -4,7 +4,9 @@ use data_encoding::BASE64;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::path;
 use manyhands_core::job::manifest::Manifest;
-use manyhands_core::job::manifest::dependency::InputsHasher;
+use manyhands_core::job::manifest::dependency::{InputsHasher, PathsHasher, Wanted};
+use manyhands_core::job::manifest::output_pattern::matches;
+use manyhands_core::job::manifest::parameters::replace;
 use manyhands_core::unit::results::{Results, STDOUT, UnitInputs};
 use manyhands_proto::convert::decode_manifest;
 use manyhands_proto::document::receipt::Receipt;
@@ -36,7 +38,7 @@ pub struct VerifiedStage {
     pub manifest: Manifest,
     /// The manifest's digest.
     pub digest: Digest,
-    /// The names of its outputs that other units read.
+    /// The names or patterns of its outputs that other units read.
     pub intermediate: Vec<String>,
 }
 
@@ -110,28 +112,42 @@ impl Provenance {
                 .map_or(Some(current), |it| stages.iter().position(|stage| stage.digest == it));
             let source =
                 source.ok_or(ProvenanceError::Stage(job, "its input job is not in the receipt"))?;
-            stages[source].intermediate.push(dependency.output.clone());
+            let pattern = replace(&dependency.output, |_| dependencies.is_named().then_some("*"));
+            stages[source]
+                .intermediate
+                .extend((!dependency.is_control).then(|| pattern.into_owned()));
             sources.push(source);
         }
         let (mut inputs, mut links) = (UnitInputs::default(), 0);
         for (unit, _) in self.stages[current].units.iter().filter(|_| !dependencies.is_empty()) {
-            let mut hasher = InputsHasher::default();
+            let (mut contents, mut paths) = (InputsHasher::default(), PathsHasher::default());
             for input in dependencies.predecessors(*unit) {
-                let (source, name) =
-                    (sources[input.dependency], &dependencies.list()[input.dependency].output);
-                let missing = || ProvenanceError::Input {
-                    job,
-                    unit: *unit,
-                    output: name.clone(),
-                    source_job: stages[source].receipt.job.id,
-                    source_unit: input.unit,
-                };
-                let (digest, bytes) =
-                    output(&self.stages[source], input.unit, name).ok_or_else(missing)?;
-                hasher.add(&digest, bytes);
-                links += 1;
+                let (source, wanted) = (sources[input.dependency], dependencies.wanted(input));
+                let files =
+                    read(&self.stages[source], &stages[source].manifest, input.unit, &wanted);
+                // Named inputs may be absent. The signed digest shows whether they were.
+                if files.is_empty() && !wanted.is_named() {
+                    let (unit, output) = (*unit, wanted.output.into_owned());
+                    let (source_job, source_unit) = (stages[source].receipt.job.id, input.unit);
+                    return Err(ProvenanceError::Input {
+                        job,
+                        unit,
+                        output,
+                        source_job,
+                        source_unit,
+                    });
+                }
+                for (name, digest, bytes) in files {
+                    contents.add(&digest, bytes);
+                    paths.add(wanted.path(name).as_deref());
+                    links += 1;
+                }
             }
-            inputs.add(*unit, &hasher.digest());
+            let contents = contents.digest();
+            inputs.add(
+                *unit,
+                &if dependencies.is_named() { paths.digest(&contents) } else { contents },
+            );
         }
         if inputs.digest().map(|it| it.to_string()) != stages[current].receipt.inputs {
             return Err(ProvenanceError::Stage(job, "its inputs do not match its signature"));
@@ -178,11 +194,39 @@ fn verify_stage(
     Ok((signer, VerifiedStage { folder, receipt, manifest, digest, intermediate: Vec::new() }))
 }
 
-/// The digest and size of an output. An empty standard output is not listed.
-fn output(record: &StageRecord, unit: u32, name: &str) -> Option<(Digest, u64)> {
-    let (_, outputs) = &record.units[record.units.binary_search_by_key(&unit, |it| it.0).ok()?];
-    match outputs.iter().find(|output| output.0 == name) {
-        Some((_, digest, bytes)) => Some((digest.parse().ok()?, *bytes)),
-        None => (name == STDOUT).then(|| (Digest::of(&[]), 0)),
+/// The name, digest and size of each file that a unit reads from the unit `index` of a job.
+fn read<'a>(
+    record: &'a StageRecord,
+    manifest: &Manifest,
+    index: u32,
+    wanted: &Wanted<'_>,
+) -> Vec<(&'a str, Digest, u64)> {
+    let is_end = wanted.is_named() && wanted.dependency.reads_last_generation();
+    let stand_in = || converged_at(record, manifest, index).filter(|_| is_end);
+    let unit = outputs(record, index).or_else(|| outputs(record, stand_in()?));
+    let Some(outputs) = unit.filter(|_| !wanted.dependency.is_control) else { return Vec::new() };
+    let files = outputs.iter().filter(|(name, ..)| wanted.matches(name));
+    let files =
+        files.filter_map(|(name, digest, bytes)| Some((&**name, digest.parse().ok()?, *bytes)));
+    match files.collect::<Vec<_>>() {
+        // An empty standard output is not listed.
+        none if none.is_empty() && wanted.output == STDOUT => vec![(STDOUT, Digest::of(&[]), 0)],
+        files => files,
     }
+}
+
+fn outputs(record: &StageRecord, unit: u32) -> Option<&[(String, String, u64)]> {
+    Some(&record.units[record.units.binary_search_by_key(&unit, |it| it.0).ok()?].1)
+}
+
+/// The last unit that ran in the trajectory of unit `index`, if it stopped on convergence.
+fn converged_at(record: &StageRecord, manifest: &Manifest, index: u32) -> Option<u32> {
+    let (dependencies, pattern) = (manifest.dependencies(), manifest.stop().output.as_ref()?);
+    let width = dependencies.generation_units()?;
+    let mut earlier = std::iter::successors(Some(index), |index| index.checked_sub(width));
+    let last = earlier.find(|index| outputs(record, *index).is_some())?;
+    let read = dependencies.predecessors(last + width);
+    let read = read.filter(|input| dependencies.list()[input.dependency].source().is_none());
+    let mut written = read.filter_map(|input| outputs(record, input.unit)).flatten();
+    written.any(|(name, ..)| matches(pattern, name)).then_some(last)
 }

@@ -258,7 +258,7 @@ fn documented_commands_work() {
     );
 }
 
-/// Runs a workflow of two stages with the program of `job_file`, as jobs 3 and 4.
+/// Runs a workflow of two stages with the program of `job_file`, as job 5.
 fn run_workflow(reader: &mut Reader, job_file: &str) {
     let module = job_file.lines().find(|line| line.starts_with("module")).unwrap();
     let stage =
@@ -269,9 +269,12 @@ fn run_workflow(reader: &mut Reader, job_file: &str) {
          stdin = {{ stage = 'first', output = 'result.txt' }}"
     );
     fs::write(reader.dir.path().join("job.toml"), study).unwrap();
-    assert!(reader.run("manyhands submit job.toml --watch").contains("job 4 is finished"));
-    reader.run("manyhands fetch 4 --to study");
-    reader.run("manyhands receipt 4 --json > receipt.json");
+    assert!(reader.run("manyhands graph job.toml --format mermaid").contains("second"));
+    assert!(reader.run("manyhands submit job.toml --dry-run").contains("to compute"));
+    assert!(reader.run("manyhands submit job.toml --watch").contains("job 5 is finished"));
+    assert!(reader.run("manyhands submit job.toml --replace").contains("job 5"));
+    reader.run("manyhands fetch 5 --to study");
+    reader.run("manyhands receipt 5 --json > receipt.json");
     let verify = "manyhands verify receipt.json --outputs study --inputs job.toml --key KEY";
     assert!(reader.run(verify).contains("match the submitted workflow"));
 }

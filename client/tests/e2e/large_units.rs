@@ -31,7 +31,7 @@ fn unit_may_use_the_memory_of_all_slots() {
     let results = grid.finish(grid.submit_text(&two_units(3_217, "512 MiB")));
     assert_eq!(results["1-result.txt"].trim_ascii(), b"p=3217 prime");
 
-    let too_large = grid.submit_text(&two_units(3_217, "513 MiB"));
+    let too_large = grid.submit_text(&two_units(4_253, "513 MiB"));
     let why = grid.ok(&["why", "job", &too_large.0.to_string()]);
     assert!(why.contains("memory"), "{why}");
     assert_eq!(grid.job(too_large)["replicas_leased"], 0);

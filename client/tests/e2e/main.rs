@@ -25,6 +25,7 @@ mod malicious_peer;
 mod overwriting;
 mod personal_data;
 mod pilots;
+mod pipelines;
 mod private;
 mod probation;
 mod projects;

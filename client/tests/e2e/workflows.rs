@@ -59,7 +59,7 @@ fn stages_run_as_one_job_and_an_edit_recomputes_only_what_it_changes() {
     grid.wait_until(|grid| grid.job(JobNumber(2))["units"]["done"].as_u64() > Some(0));
     grid.crash_coordinator();
     let files = grid.finish(job);
-    assert_eq!((job.0, joined(&files)), (3, format!("{SMALL}{}", large())));
+    assert_eq!((job.0, joined(&files)), (4, format!("{SMALL}{}", large())));
     assert_eq!(
         files.keys().filter(|name| name.starts_with("run/") && name.ends_with("stdout")).count(),
         0
@@ -70,15 +70,15 @@ fn stages_run_as_one_job_and_an_edit_recomputes_only_what_it_changes() {
     write(&grid, &edited);
     let printed = grid.ok(&["submit", &grid.text("job.toml"), "--watch"]);
     assert_eq!(printed.matches("unchanged, not recomputed").count(), 2, "{printed}");
-    assert_eq!(joined(&grid.fetch(JobNumber(4))), SMALL);
+    assert_eq!(joined(&grid.fetch(JobNumber(6))), SMALL);
     assert_eq!(grid.paid(JobNumber(2)), 2 * 40);
 
     assert!(
-        grid.fails(2, &["delete", "2", "--yes"]).contains("job 2 is an input or a stage of job 3")
+        grid.fails(2, &["delete", "2", "--yes"]).contains("job 2 is an input or a stage of job 4")
     );
-    grid.ok(&["delete", "3", "--yes"]);
-    assert_eq!(grid.job(JobNumber(2))["state"], "finished");
     grid.ok(&["delete", "4", "--yes"]);
+    assert_eq!(grid.job(JobNumber(2))["state"], "finished");
+    grid.ok(&["delete", "6", "--yes"]);
     assert_eq!(grid.json(&["jobs", "--json"]).as_array().unwrap().len(), 0);
     write(&grid, "name = 'late'\nmodule = 'copy.wasm'\nstdin.job = 1");
     let refused = grid.run(&["submit", &grid.text("job.toml")]);
@@ -92,7 +92,7 @@ fn wrong_generation_is_recomputed_when_colluders_are_caught_later() {
     let truths = [(1, 2), (2, 40), (3, 1)]
         .into_iter()
         .flat_map(|(job, units)| (0..units).map(move |unit| format!("{job}/{unit} truth\n")));
-    let ring: String = truths.chain((0..3).map(|unit| format!("4/{unit} lie\n"))).collect();
+    let ring: String = truths.chain((0..3).map(|unit| format!("5/{unit} lie\n"))).collect();
     fs::write(grid.path("ring"), ring.replace("2/5 truth", "2/5 lie")).unwrap();
     for name in ["mallory", "trudy"] {
         grid.add_worker(name, name, &format!("fault = {{ collude = {:?} }}", grid.path("ring")));
@@ -106,7 +106,7 @@ fn wrong_generation_is_recomputed_when_colluders_are_caught_later() {
          axis = [{ name = 'n', values = [1, 2, 3] }]",
     );
     grid.wait_until(|grid| {
-        grid.receipt(JobNumber(4))["replicas"]["leased"] == 3 && grid.host("mallory")["leases"] == 0
+        grid.receipt(JobNumber(5))["replicas"]["leased"] == 3 && grid.host("mallory")["leases"] == 0
     });
     ["ada", "grace"].iter().for_each(|name| grid.add_worker(name, name, ""));
     grid.wait_until(|grid| grid.host("mallory")["suspended"] == true);
@@ -121,9 +121,9 @@ fn one_receipt_links_outputs_to_inputs_offline() {
     grid.finish(grid.submit(&write(&grid, WORKFLOW)));
     let [receipt, results, job_file] =
         ["receipt.json", "results", "job.toml"].map(|it| grid.text(it));
-    grid.ok(&["fetch", "3", "--to", &results]);
-    let original = grid.receipt(JobNumber(3));
-    let document = grid.ok(&["receipt", "3", "--json"]);
+    grid.ok(&["fetch", "4", "--to", &results]);
+    let original = grid.receipt(JobNumber(4));
+    let document = grid.ok(&["receipt", "4", "--json"]);
     grid.terminate_coordinator();
     let verify = ["verify", &receipt, "--outputs", &results, "--inputs", &job_file];
     fs::write(&receipt, &document).unwrap();
@@ -170,14 +170,14 @@ fn temporary_blobs_are_removed_and_come_back_for_an_edited_stage() {
 fn one_cancel_and_one_retry_cover_all_stages() {
     let mut grid = Grid::start();
     let job = grid.submit(&write(&grid, WORKFLOW));
-    assert!(grid.ok(&["cancel", "3"]).contains("units done: 0 of 43"));
+    assert!(grid.ok(&["cancel", "4"]).contains("units done: 0 of 43"));
     assert!((1..=3).all(|job| grid.job(JobNumber(job))["state"] == "cancelled"));
     write(&grid, "name = 'late'\nmodule = 'copy.wasm'\nstdin.job = 1");
     assert!(
         grid.fails(1, &["submit", &grid.text("job.toml")]).contains("job 1, which was cancelled")
     );
     ["ada", "grace"].iter().for_each(|name| grid.add_worker(name, name, ""));
-    assert!(grid.ok(&["retry", "3"]).contains("43 units"));
+    assert!(grid.ok(&["retry", "4"]).contains("43 units"));
     assert!(joined(&grid.finish(job)) == format!("{SMALL}{}", large()));
 }
 
@@ -193,28 +193,29 @@ fn later_workflow_version_does_not_cancel_discard_or_delete_an_earlier_one() {
     );
     let printed = stderr(&grid.run(&["submit", &grid.text("job.toml")]));
     assert!(printed.contains("job 1 will not discard the output stdout"), "{printed}");
-    grid.ok(&["cancel", "2"]);
+    grid.ok(&["cancel", "3"]);
     ["ada", "grace"].iter().for_each(|name| grid.add_worker(name, name, ""));
     assert_eq!(grid.finish(earlier)["0-stdout"], SMALL.as_bytes());
-    grid.ok(&["delete", "2", "--yes"]);
+    grid.ok(&["delete", "3", "--yes"]);
     assert_eq!(grid.job(earlier)["state"], "finished");
 }
 
-/// With no workers, the stage that job 2 shares with job 1 stays open after the cancellation.
+/// With no workers, the stage that job 3 shares with job 1 stays open after the cancellation.
 #[test]
-fn delete_after_cancel_does_not_advise_cancelling_again() {
+fn cancelled_workflow_is_deleted_while_a_shared_stage_runs() {
     let grid = Grid::start();
     let first =
         "name = 'study'\nmodule = 'copy.wasm'\n[[stage]]\nname = 'a'\nstdin.file = 'small.txt'";
     grid.submit(&write(&grid, first));
     grid.submit(&write(&grid, &format!("{first}\n[[stage]]\nname = 'b'\nstdin.stage = 'a'")));
-    let delete = ["delete", "2", "--yes"];
-    assert!(grid.fails(1, &delete).contains("`manyhands cancel 2`"));
+    let delete = ["delete", "3", "--yes"];
+    assert!(grid.fails(1, &delete).contains("`manyhands cancel 3`"));
 
-    grid.ok(&["cancel", "2"]);
-    let error = grid.fails(1, &delete);
-    assert!(error.contains("is still being cancelled"), "{error}");
-    assert!(!error.contains("manyhands cancel"), "{error}");
+    grid.ok(&["cancel", "3"]);
+    let printed = stderr(&grid.run(&delete));
+    assert!(printed.contains("kept stage a (job 1)"), "{printed}");
+    let jobs = grid.json(&["jobs", "--json"]);
+    assert_eq!((jobs.as_array().unwrap().len(), &jobs[0]["state"]), (1, &"open".into()));
 }
 
 #[test]

@@ -16,6 +16,7 @@ use std::{env, fs, thread};
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use serde_json::Value;
 
 use self::hardware::{Clock, Disk};
 use self::workload::Workload;
@@ -70,7 +71,7 @@ pub(crate) fn jobs_end_with_undisturbed_results() -> Result<(), String> {
     let mut expected = BTreeMap::new();
     for workload in Workload::ALL {
         let job = chaos.submit(workload);
-        expected.insert(workload, chaos.results(job));
+        expected.insert(workload, outputs(&chaos.grid, job));
     }
     chaos.back_up();
     // Drawn without replacement, so that a short run has every fault.
@@ -88,12 +89,51 @@ pub(crate) fn jobs_end_with_undisturbed_results() -> Result<(), String> {
     chaos.run_for_a_while();
     (0..chaos.machines.len()).for_each(|machine| chaos.heal(machine));
     for (job, workload) in &chaos.jobs {
-        assert!(chaos.results(*job) == expected[workload], "job {} has other results", job.0);
+        assert!(
+            outputs(&chaos.grid, *job) == expected[workload],
+            "job {} has other results",
+            job.0
+        );
     }
     for host in chaos.grid.hosts().as_array().unwrap() {
         assert!(host["invalid"] == 0 && host["suspended"] == false, "{host}");
     }
     Ok(())
+}
+
+/// A liar alone decides fan-outs and stops, and is caught while the coordinator crashes.
+#[expect(clippy::unnecessary_wraps, reason = "the harness requires this signature")]
+pub(crate) fn decisions_of_a_caught_liar_are_revised() -> Result<(), String> {
+    let mut grid = Grid::start();
+    Workload::prepare(&grid);
+    grid.add_worker("mallory", "mallory", "fault = 'lie'");
+    let job = grid.submit(&Workload::Pipeline.job_file(&grid, 0, 1));
+    let deceived = outputs(&grid, job);
+    assert!(deceived["search/5-stdout"].ends_with(b" 6\n"), "the search stopped at a false hit");
+    assert!(grid.fetch(job)["work/results.csv"].contains(&b'`'), "`a` was falsified");
+
+    let probe = grid.submit(&Workload::Files.job_file(&grid, 1, 2));
+    grid.wait_until(|grid| grid.job(probe)["units"]["open"].as_u64() > Some(0));
+    for name in ["ada", "grace"] {
+        grid.add_worker(name, name, "");
+    }
+    grid.wait_until(|grid| grid.host("mallory")["suspended"] == true);
+    grid.crash_coordinator();
+    let honest = grid.submit(&Workload::Pipeline.job_file(&grid, 2, 2));
+    let expected = outputs(&grid, honest);
+    assert_eq!(expected["report/0-stdout"], b"a\naa\nb\nbb\n3\n3\nhit 7\n");
+    grid.wait_until(|grid| {
+        drop(fs::remove_dir_all(grid.path(&format!("results-{}", job.0))));
+        outputs(grid, job) == expected
+    });
+    Ok(())
+}
+
+/// The outputs of a job, once it has ended.
+fn outputs(grid: &Grid, job: JobNumber) -> BTreeMap<String, Vec<u8>> {
+    let mut files = grid.finish(job);
+    files.retain(|name, _| !name.ends_with("results.csv") && !name.contains("/."));
+    files
 }
 
 struct Machine {
@@ -139,17 +179,11 @@ impl Chaos {
     fn submit(&mut self, workload: Workload) -> JobNumber {
         self.submitted += 1;
         let file = workload.job_file(&self.grid, self.submitted, self.machines.len() - 1);
-        let job = self.grid.submit(&file);
+        let reply = self.grid.json(&["submit", &file.to_string_lossy(), "--fresh", "--json"]);
+        let job = JobNumber(reply["job"].as_u64().unwrap());
         self.history.push(format!("job {}: {workload:?}", job.0));
         self.jobs.push((job, workload));
         job
-    }
-
-    /// The outputs of a job, once it has ended.
-    fn results(&self, job: JobNumber) -> BTreeMap<String, Vec<u8>> {
-        let mut files = self.grid.finish(job);
-        files.retain(|name, _| !name.ends_with("results.csv") && !name.contains("/."));
-        files
     }
 
     fn back_up(&mut self) {
@@ -170,7 +204,13 @@ impl Chaos {
         let wants_backup = self.random.below(5) == 0;
         if matches!(self.machines[0].fault, None | Some(Fault::ClockStep)) {
             let jobs = self.grid.json(&["jobs", "--json"]);
-            let open = jobs.as_array().unwrap().iter().filter(|job| job["state"] != "finished");
+            let is_own = |job: &&Value| self.jobs.iter().any(|(it, _)| job["id"] == it.0);
+            let open = jobs
+                .as_array()
+                .unwrap()
+                .iter()
+                .filter(is_own)
+                .filter(|job| job["state"] != "finished");
             for _ in open.count()..OPEN_JOBS {
                 self.submit(Workload::ALL[self.submitted % Workload::ALL.len()]);
             }

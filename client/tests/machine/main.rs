@@ -22,6 +22,7 @@ use manyhands_test_support::{browser, governed, grid, process, random};
 fn main() -> std::process::ExitCode {
     manyhands_test_support::run_trials!(
         chaos::jobs_end_with_undisturbed_results,
+        chaos::decisions_of_a_caught_liar_are_revised,
         consent::join_page_offers_the_download_for_the_visitors_system,
         consent::worker_joins_only_after_consent_in_the_browser,
         cgroup::worker_creates_child_cgroups_and_removes_them,

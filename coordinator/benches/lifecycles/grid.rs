@@ -68,9 +68,12 @@ impl Grid {
 
     /// How many units of a job have ended.
     pub(crate) async fn done(&self, job: u64) -> u64 {
+        self.job(job).await.units.unwrap().done
+    }
+
+    pub(crate) async fn job(&self, job: u64) -> v1::Job {
         let mut jobs = JobsClient::new(self.operator().await.1);
-        let job = jobs.get(v1::GetJobRequest { job }).await.unwrap().into_inner();
-        job.units.unwrap().done
+        jobs.get(v1::GetJobRequest { job }).await.unwrap().into_inner()
     }
 
     async fn operator(&self) -> (Identity, link::Channel) {
@@ -86,21 +89,36 @@ impl Grid {
     }
 
     pub(crate) async fn submit_manifest(&self, manifest: &Manifest) -> u64 {
+        let mut jobs = JobsClient::new(self.operator().await.1);
+        jobs.submit(self.upload(manifest).await).await.unwrap().into_inner().job
+    }
+
+    /// Submits the stages of a workflow, with reuse. Returns its number.
+    pub(crate) async fn submit_workflow(&self, manifests: &[Manifest]) -> u64 {
+        let mut request = v1::SubmitPlanRequest { name: "study".to_owned(), ..Default::default() };
+        for manifest in manifests {
+            let submit = Some(self.upload(manifest).await);
+            request.stages.push(v1::submit_plan_request::Stage { submit, ..Default::default() });
+        }
+        let replies = JobsClient::new(self.operator().await.1).submit_plan(request).await;
+        replies.unwrap().into_inner().message().await.unwrap().unwrap().job
+    }
+
+    async fn upload(&self, manifest: &Manifest) -> v1::SubmitRequest {
         let (operator, channel) = self.operator().await;
         let (manifest, digest) = encode_manifest(manifest).unwrap();
-        let mut blobs = BlobsClient::new(channel.clone());
+        let mut blobs = BlobsClient::new(channel);
         for bytes in [Bytes::from_static(MODULE), manifest] {
             let (digest, size_bytes) = (digest_bytes(Digest::of(&bytes)), bytes.len() as u64);
             let head = Some(v1::PutHead { digest, size_bytes });
             blobs.put(tokio_stream::iter([v1::PutChunk { head, data: bytes }])).await.unwrap();
         }
         let signature = operator.sign(MANIFEST_SIGNATURE, &digest.0);
-        let request = v1::SubmitRequest {
+        v1::SubmitRequest {
             manifest: digest_bytes(digest),
             signature: Bytes::copy_from_slice(&signature),
             secret: Bytes::new(),
-        };
-        JobsClient::new(channel).submit(request).await.unwrap().into_inner().job
+        }
     }
 }
 

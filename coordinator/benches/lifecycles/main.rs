@@ -57,6 +57,9 @@ fn main() {
     if std::env::args().any(|argument| argument == "workflows") {
         return runtime().block_on(Box::pin(workflows::measure()));
     }
+    if std::env::args().any(|argument| argument == "resubmit") {
+        return runtime().block_on(Box::pin(workflows::measure_resubmission()));
+    }
     if std::env::args().any(|argument| argument == "postgres") {
         return postgres::measure();
     }

@@ -31,6 +31,7 @@ pub type StatusStream<T> = BoxStream<'static, Result<T, Status>>;
 /// The `Jobs` gRPC service as a trait object.
 pub type JobsService = dyn Jobs<
         WatchStream = StatusStream<v1::Job>,
+        SubmitPlanStream = StatusStream<v1::SubmitPlanReply>,
         OutputsStream = StatusStream<v1::UnitOutputs>,
         ReceiptStream = StatusStream<v1::DocumentChunk>,
     >;
@@ -66,7 +67,17 @@ pub trait Grid: Send + Sync {
     /// Parses an uploaded job file and stores the files that it refers to as blobs. Blocks.
     fn read_job_file(&self, path: &Path, submitter: PublicKey) -> Result<UploadedJob, String>;
     /// Submits a job or all stages of a workflow. Stops if a reply lists missing blobs.
-    async fn submit(&self, job: &UploadedJob, by: PublicKey) -> Result<v1::SubmitReply, Status>;
+    async fn submit(&self, job: &UploadedJob, by: PublicKey) -> Result<v1::SubmitReply, Status> {
+        let v1::SubmitPlanReply { job, existed, missing, .. } = self.submit_plan(job, by).await?;
+        Ok(v1::SubmitReply { job, existed, missing, ..Default::default() })
+    }
+
+    /// Like [`submit`](Self::submit), but the reply also names earlier versions.
+    async fn submit_plan(
+        &self,
+        job: &UploadedJob,
+        by: PublicKey,
+    ) -> Result<v1::SubmitPlanReply, Status>;
     /// Runs the worker protocol for a browser tab until it disconnects.
     async fn serve_tab(&self, socket: TabSocket);
     /// The number of hosts that are connected to any coordinator.
@@ -143,7 +154,9 @@ pub struct UploadedJob {
     pub secret: Option<JobSecret>,
     /// Warnings about likely mistakes in the job file.
     pub doubts: Vec<String>,
-    /// For a workflow, all stages in submission order. The last stage is `manifest`.
+    /// The name of the job or workflow.
+    pub name: String,
+    /// All stages in submission order. The last is `manifest`. May be empty for a plain job.
     pub stages: Vec<UploadedStage>,
     /// The manifests whose jobs no browser tab may compute.
     pub without_browsers: Vec<Digest>,
@@ -158,4 +171,6 @@ pub struct UploadedStage {
     pub secret: Option<JobSecret>,
     /// The names of its temporary outputs.
     pub temporary: Vec<String>,
+    /// The entries of its `outputs` that a unit need not write.
+    pub optional: Vec<String>,
 }

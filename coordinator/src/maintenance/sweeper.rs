@@ -9,8 +9,8 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::JobId;
 use manyhands_core::job::Job;
 use manyhands_core::job::retention::Action;
-use manyhands_core::query::temporary_since;
-use manyhands_core::store::Store as _;
+use manyhands_core::query::{own_stages, temporary_since};
+use manyhands_core::store::{Store, StoreError};
 
 use crate::auth::engine_key;
 use crate::clock;
@@ -44,7 +44,9 @@ pub(crate) async fn run(shared: Arc<Shared>) {
         let (grace, database) = (shared.config.blobs.grace, shared.database.clone());
         let sweep = move || {
             let (started_at, store) = (clock::file_time(), database.reader()?);
-            let references = References::collect(&store, &blobs, &secrets)?;
+            let reused = reuse_counts(&store)?;
+            let mut references = References::collect(&store, &blobs, &secrets)?;
+            references.is_partial |= reuse_counts(&store)? != reused;
             if !references.damage.is_empty() {
                 blobs.request_scan();
             }
@@ -118,15 +120,29 @@ async fn discard_temporary_outputs(shared: &Shared) -> Result<(), EngineError> {
     Ok(())
 }
 
-/// Deletes a job as the grid's owner, so that the audit log records it.
+/// Deletes a job as the grid's owner, so that the audit log records it. A workflow with its own
+/// number goes with all stages that only it has.
 async fn delete(shared: &Shared, id: JobId) -> Result<(), EngineError> {
-    let Some(job) = shared.reader.read(move |store| store.job(id)).await? else { return Ok(()) };
-    let command = Command::Delete(Delete { job: id, by: job.submitter });
-    let by = engine_key(shared.identity.public_key());
-    let command = Command::Administer(Box::new(Administer { by, command }));
-    // The engine refuses if the job was retried or deleted meanwhile.
-    if shared.engine.call(command).await? == Reply::Deleted {
-        tracing::info!(job = %id, "deleted an expired job");
+    let jobs = shared.reader.read(move |store| match store.job(id)? {
+        Some(job) if job.is_header() => own_stages(store, &job, |_| true),
+        job => Ok(Vec::from_iter(job)),
+    });
+    let (jobs, by) = (jobs.await?, engine_key(shared.identity.public_key()));
+    for job in jobs.iter().filter(|_| jobs.iter().all(Job::is_ended)) {
+        let command = Command::Delete(Delete { job: job.id, by: job.submitter });
+        let command = Command::Administer(Box::new(Administer { by, command }));
+        // The engine refuses if the job was retried or deleted meanwhile.
+        if shared.engine.call(command).await? != Reply::Deleted {
+            break;
+        }
+        tracing::info!(job = %job.id, "deleted an expired job");
     }
     Ok(())
+}
+
+/// The jobs that have reused results, with their number. A result that is copied during a sweep may
+/// move from a row that is not yet read to one that was, so such a sweep removes nothing.
+fn reuse_counts(store: &dyn Store) -> Result<Vec<(JobId, u32)>, StoreError> {
+    let jobs = all_jobs(store)?.into_iter().filter(|job| job.reused > 0);
+    Ok(jobs.map(|job| (job.id, job.reused)).collect())
 }

@@ -131,8 +131,12 @@ impl Grid for Adapter {
         read(path, self.shared.identity.job_secret(Some(&submitter)), &self.shared.blobs)
     }
 
-    async fn submit(&self, job: &UploadedJob, by: PublicKey) -> Result<v1::SubmitReply, Status> {
-        submit_upload(&self.shared, by, job).await
+    async fn submit_plan(
+        &self,
+        job: &UploadedJob,
+        by: PublicKey,
+    ) -> Result<v1::SubmitPlanReply, Status> {
+        Box::pin(submit_upload(&self.shared, by, job)).await
     }
 
     async fn serve_tab(&self, socket: TabSocket) {

@@ -125,6 +125,7 @@ async fn open(config: Config) -> Result<Coordinator, RunError> {
         community,
         notices: NoticeFeed::default(),
         reuse_started: tokio::sync::Notify::new(),
+        stage_deferred: tokio::sync::Notify::new(),
         is_paused,
         started_at,
         draining,

@@ -23,7 +23,7 @@ use super::secrets::Secrets;
 pub(crate) struct References {
     /// Not all of these are files: checkpoints and outvoted outputs may be absent.
     blobs: BTreeSet<Digest>,
-    /// Whether a manifest cannot be read, so that the inputs of its job are unknown.
+    /// Whether references may be missing, as when a manifest cannot be read.
     pub(crate) is_partial: bool,
     pub(crate) damage: BTreeSet<Damage>,
 }

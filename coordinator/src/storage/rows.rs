@@ -28,12 +28,13 @@ impl Location {
         if let Some(url) = self.database.url() {
             let db = for_maintenance(url);
             db.execute("begin isolation level repeatable read, read only", ())?;
-            rows += store.atomically(|| copy_tables(&transfer::ENGINE, &db, &store))?;
+            let tables = db.engine_tables()?;
+            rows += store.atomically(|| copy_tables(&tables, &db, &store))?;
             store.atomically(|| db.migrate_copy(&store))?;
             rows += export_site(&db, to)?;
         } else {
             let engine = self.database.reader()?.into_connection();
-            rows += store.atomically(|| copy_tables(&transfer::ENGINE, &engine, &store))?;
+            rows += store.atomically(|| copy_tables(&transfer::engine(), &engine, &store))?;
             rows += self.site_file()?.map_or(Ok(0), |site| export_site(&site, to))?;
         }
         close(store, &to.join(DATABASE))?;
@@ -57,7 +58,7 @@ impl Location {
                 return Err(StorageError::Occupied(url.to_string()));
             }
             let engine = self.database.reader()?.into_connection();
-            let mut rows = copy_tables(&transfer::ENGINE, &engine, &db)?;
+            let mut rows = copy_tables(&transfer::engine(), &engine, &db)?;
             if let Some(site) = self.site_file()? {
                 rows += copy_tables(&transfer::SITE, &site, &db)?;
             }
@@ -71,7 +72,7 @@ impl Location {
             before_commit().map(|()| rows)
         })?;
         // Autovacuum does this too, but only after a while.
-        let names = transfer::ENGINE.iter().chain(&transfer::SITE).map(|table| table.name);
+        let names = transfer::engine().into_iter().chain(transfer::SITE).map(|table| table.name);
         drop(db.execute_batch(&format!("analyze {}", names.collect::<Vec<_>>().join(", "))));
         Ok(rows)
     }

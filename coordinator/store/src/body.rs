@@ -10,6 +10,7 @@ mod host;
 mod job;
 mod raised_limits;
 mod replica;
+mod reuse;
 mod statement;
 mod unit;
 mod workflow;

@@ -2,6 +2,7 @@
 
 use manyhands_core::credit::ledger::{Entry, Kind, LedgerRow};
 use manyhands_core::host::Host;
+use manyhands_core::job::result_index::IndexEntry;
 use manyhands_core::unit::WorkUnit;
 use prost::Message as _;
 
@@ -19,6 +20,12 @@ pub(crate) fn unit(unit: &WorkUnit) -> [Value; 6] {
         unit.turn.map(|audit| stamp(audit.draw_at)).into(),
         body::UnitBody::from(unit).encode_to_vec().into(),
     ]
+}
+
+/// `key, unit, inputs`
+pub(crate) fn result(entry: &IndexEntry) -> [Value; 3] {
+    let inputs = entry.inputs.map(|inputs| inputs.0.to_vec());
+    [entry.key.0.to_vec().into(), unit_key(entry.unit).into(), inputs.into()]
 }
 
 /// `id, key, next_deadline_at, volunteer, compared, seen_at, body, block, forgotten`

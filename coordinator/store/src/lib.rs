@@ -11,6 +11,7 @@ mod checkpoint;
 mod codec;
 mod columns;
 mod copy;
+mod decode;
 mod disputes;
 mod ledger;
 mod open;

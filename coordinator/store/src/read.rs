@@ -17,6 +17,7 @@ use manyhands_core::credit::ledger::{Head, LedgerRow};
 use manyhands_core::host::Host;
 use manyhands_core::host::volunteer::Volunteer;
 use manyhands_core::job::Job;
+use manyhands_core::job::result_index::IndexEntry;
 use manyhands_core::job::workflow::{Links, Update};
 use manyhands_core::store::{LastIds, Store, StoreError, Voucher, Write};
 use manyhands_core::trust::job_stats::HostJobStats;
@@ -24,7 +25,8 @@ use manyhands_core::trust::statement::Equivocation;
 use manyhands_core::unit::WorkUnit;
 use manyhands_core::unit::dispute::Dispute;
 
-use super::codec::{key, narrow, signed, stamp, unit_id, unit_key, unsigned};
+use super::codec::{narrow, signed, stamp, unit_id, unit_key, unsigned};
+use super::decode::{audit_log_entry, index_entry, job_stats};
 use super::sql::{Params, Queries as _, Sql, params};
 use super::{SqlStore, body, disputes, ledger};
 
@@ -123,8 +125,27 @@ impl<C: Sql> Store for SqlStore<C> {
     }
 
     fn job_by_manifest(&self, manifest: &Digest) -> Result<Option<Job>, StoreError> {
-        // A deleted job does not have its manifest in this column.
-        Ok(self.jobs_where(rows!(job "where manifest = ?1"), [manifest.0])?.pop())
+        // A deleted job or a header does not have its manifest in this column.
+        let sql = rows!(job "where manifest = ?1 order by id desc limit 1");
+        Ok(self.jobs_where(sql, [manifest.0])?.pop())
+    }
+
+    fn job_of(&self, submitter: &Key, manifest: &Digest) -> Result<Option<Job>, StoreError> {
+        let sql = rows!(job "indexed by job_by_manifest
+                        where manifest = ?1 and submitter = ?2 order by id desc limit 1");
+        Ok(self.jobs_where(sql, [manifest.0, submitter.0])?.pop())
+    }
+
+    fn jobs_unindexed(&self, scope: &Digest, limit: usize) -> Result<Vec<Job>, StoreError> {
+        let sql = rows!(job "indexed by job_unindexed
+                        where unindexed = ?1 order by id desc limit ?2");
+        self.jobs_where(sql, params![scope.0, signed(limit as u64)])
+    }
+
+    fn results(&self, keys: [&Digest; 2], limit: usize) -> Result<Vec<IndexEntry>, StoreError> {
+        let sql = "select key, unit, inputs from result where key between ?1 and ?2
+                   order by key desc, unit desc limit ?3";
+        self.connection.list(sql, params![keys[0].0, keys[1].0, signed(limit as u64)], index_entry)
     }
 
     fn jobs(
@@ -460,25 +481,4 @@ impl<C: Sql> Store for SqlStore<C> {
             },
         )
     }
-}
-
-/// `number, at, by, what, scientist`
-type AuditLogColumns = (i64, i64, Vec<u8>, String, Option<Vec<u8>>);
-
-fn audit_log_entry(columns: AuditLogColumns) -> Result<AuditLogEntry, StoreError> {
-    let (number, at, by, what, scientist) = columns;
-    let (number, at) = (unsigned("act", number)?, Timestamp(unsigned("at", at)?));
-    let scientist = scientist.map(|scientist| key(&scientist)).transpose()?;
-    Ok(AuditLogEntry { number, at, by: key(&by)?, what, scientist })
-}
-
-fn job_stats(columns: (i64, i64, i64, i64, i64)) -> Result<HostJobStats, StoreError> {
-    let (job, host, believed, sampled, audited) = columns;
-    Ok(HostJobStats {
-        job: JobId(unsigned("job id", job)?),
-        host: HostId(unsigned("host id", host)?),
-        believed: narrow("believed", believed)?, // results accepted from this host
-        sampled: narrow("sampled", sampled)?,
-        audited: narrow("audited", audited)?,
-    })
 }

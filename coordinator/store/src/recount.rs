@@ -93,7 +93,7 @@ mod tests {
 
     const DONE: UnitState = UnitState::Done { canonical: 0 };
     const NONE: Counts =
-        Counts { waiting: 0, open: 0, validated: 0, done: 0, failed: 0, cancelled: 0 };
+        Counts { waiting: 0, open: 0, validated: 0, done: 0, failed: 0, cancelled: 0, skipped: 0 };
 
     fn ended_job(state: JobState, units_total: u32, counts: Counts) -> Job {
         Job { state, units_total, counts, ended_at: Some(Timestamp(9)), ..rows::job(1) }
@@ -108,6 +108,7 @@ mod tests {
             Write::PutUnit(WorkUnit { state, ..rows::unit(job.id.unit(index)) })
         });
         store.apply(units.chain([Write::PutJob(Box::new(job.clone()))]).collect()).unwrap();
+        store.connection.execute_batch("drop table result").unwrap();
         store.connection.pragma_update(None, "user_version", 15).unwrap();
         store.close().unwrap();
         SqliteStore::open(&path).unwrap().job(job.id).unwrap().unwrap()

@@ -20,7 +20,15 @@ const fn table(name: &'static str, keys: usize, columns: &'static str) -> Table 
     Table { name, keys, columns }
 }
 
-/// The tables of `coordinator.db`. `read.rs` explains their names.
+/// The tables of `coordinator.db`.
+#[must_use]
+pub fn engine() -> Vec<Table> {
+    let job = table("job", 1, "id, manifest, submitter, state, body, stored_bytes, unindexed");
+    let others = ENGINE.into_iter().filter(|table| table.name != job.name);
+    [job, table("result", 2, "key, unit, inputs")].into_iter().chain(others).collect()
+}
+
+/// The tables of `coordinator.db` before it had an index of results. `read.rs` explains the names.
 pub const ENGINE: [Table; 16] = [
     table("job", 1, "id, manifest, submitter, state, body, stored_bytes"),
     table("unit", 1, "id, state, ready_at, turn_host, draw_at, body"),
@@ -119,10 +127,10 @@ mod tests {
         for (table, column) in store.connection.list(sql, (), Ok).unwrap() {
             result.entry(table).or_default().insert(column);
         }
-        let listed = ENGINE.map(|table| {
+        let listed = engine().into_iter().map(|table| {
             let columns = table.columns.split(", ").map(|it| it.trim_matches('"').to_owned());
             (table.name.to_owned(), columns.collect())
         });
-        assert_eq!(result, listed.into());
+        assert_eq!(result, listed.collect());
     }
 }

@@ -8,6 +8,7 @@ use manyhands_core::base::id::{HostId, UnitId};
 use manyhands_core::host::Host;
 use manyhands_core::host::volunteer::Volunteer;
 use manyhands_core::job::Job;
+use manyhands_core::job::result_index::IndexEntry;
 use manyhands_core::store::{StoreError, Write};
 use manyhands_core::trust::job_stats::HostJobStats;
 use manyhands_core::trust::statement::Equivocation;
@@ -25,6 +26,7 @@ impl<C: Sql> SqlStore<C> {
             Write::PutLinks(job, links) => self.put_links(job, links),
             Write::PushUpdate(update) => self.push_update(update),
             Write::PopUpdates(count) => self.pop_updates(count),
+            Write::IndexResults(entries) => entries.iter().try_for_each(|it| self.put_result(it)),
             Write::PutUnit(unit) => self.put_unit(unit),
             Write::PutHost(host) => self.put_host(*host),
             Write::PutVolunteer(volunteer) => self.put_volunteer(&volunteer),
@@ -43,13 +45,22 @@ impl<C: Sql> SqlStore<C> {
     fn put_job(&self, job: &Job) -> Result<(), StoreError> {
         let body = body::JobBody::from(job).encode_to_vec();
         let (id, state) = (signed(job.id.0), body::job_state_column(job));
-        let stored_bytes = signed(job.stored_bytes);
+        let (manifest, stored_bytes) = (body::manifest_column(job).0, signed(job.stored_bytes));
+        let unindexed = job.unindexed_scope().map(|scope| scope.0);
         self.execute(
-            "insert into job (id, manifest, submitter, state, body, stored_bytes)
-             values (?1, ?2, ?3, ?4, ?5, ?6)
-             on conflict (id) do update
-             set manifest = ?2, submitter = ?3, state = ?4, body = ?5, stored_bytes = ?6",
-            params![id, body::manifest_column(job).0, job.submitter.0, state, body, stored_bytes],
+            "insert into job (id, manifest, submitter, state, body, stored_bytes, unindexed)
+             values (?1, ?2, ?3, ?4, ?5, ?6, ?7)
+             on conflict (id) do update set manifest = ?2, submitter = ?3, state = ?4, body = ?5,
+             stored_bytes = ?6, unindexed = ?7",
+            params![id, manifest, job.submitter.0, state, body, stored_bytes, unindexed],
+        )
+    }
+
+    fn put_result(&self, entry: &IndexEntry) -> Result<(), StoreError> {
+        self.execute(
+            "insert into result (key, unit, inputs) values (?1, ?2, ?3)
+             on conflict (key, unit) do update set inputs = ?3",
+            columns::result(entry),
         )
     }
 

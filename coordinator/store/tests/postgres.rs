@@ -169,7 +169,10 @@ fn migration_repairs_unit_counts() {
     store.apply(rows).unwrap();
     let keys = ["leader", "fence", "summed", "manyhands_format"]
         .map(|table| format!("alter table {table} drop constraint {table}_pkey;"));
-    let undo = keys.concat() + "drop table claim; delete from manyhands_format where step > 1";
+    let undo = keys.concat()
+        + "drop table claim, result; drop index job_by_manifest;
+           alter table job drop column unindexed, add unique (manifest);
+           delete from manyhands_format where step > 1";
     store.connection().execute_batch(&undo).unwrap();
     store.connection().migrate().unwrap();
     let counts = store.job(JobId(1)).unwrap().unwrap().counts;
@@ -190,7 +193,7 @@ fn a_newer_format_and_an_unverified_server_are_refused() {
     migrate(&any_name).unwrap();
     let (without_authority, _) = any_name.split_once("&sslrootcert").unwrap();
     assert!(migrate(without_authority).unwrap_err().to_string().contains("certificate"));
-    psql(&text, "insert into manyhands_format select generate_series(4, 99)");
+    psql(&text, "insert into manyhands_format select generate_series(5, 99)");
     assert!(migrate(&text).unwrap_err().to_string().contains("format 99"));
 }
 

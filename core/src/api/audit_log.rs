@@ -62,6 +62,8 @@ pub fn describe(command: &Command) -> (String, Option<Key>) {
         | Command::CopyResults(_)
         | Command::DefineWorkflow(_)
         | Command::Discard(_)
+        | Command::IndexResults(_)
+        | Command::Expand(_)
         | Command::Come(_)
         | Command::Go(_)
         | Command::Foresee(_)

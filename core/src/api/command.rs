@@ -4,16 +4,17 @@
 use crate::account::invite::Invite;
 use crate::account::quota::Change;
 use crate::account::rank::Rank;
+pub use crate::api::submit::{Expand, Expansion, ReuseMode, Submit, SubmitOptions};
 use crate::base::address_block::AddressBlock;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, JobId, ReplicaId, UnitId};
-use crate::base::key::{Key, Signature};
+use crate::base::key::Key;
 use crate::base::time::{Span, Timestamp};
 use crate::host::availability::AvailabilityForecast;
 use crate::job::machine_limit::MachineLimit;
-use crate::job::manifest::Manifest;
 use crate::job::raised_limits::RaisedLimits;
 use crate::job::requirement::Capabilities;
+pub use crate::job::result_index::IndexResults;
 pub use crate::job::reuse::CopyResults;
 pub use crate::job::workflow::DefineWorkflow;
 use crate::schedule::host_tracker::Presence;
@@ -89,6 +90,10 @@ pub enum Command {
     Administer(Box<Administer>),
     /// Lists the connected hosts and those that are likely to return. Read-only.
     Roster,
+    /// Adds a batch of a job's results to the index of results.
+    IndexResults(IndexResults),
+    /// Gives a deferred stage its units.
+    Expand(Box<Expand>),
 }
 
 /// A change of a job's [`Expiry`](crate::job::Expiry).
@@ -128,21 +133,6 @@ pub struct Admit {
     pub name: String,
     /// The digest of the invite's secret.
     pub token: Digest,
-}
-
-/// Submits a job. Submitting the same manifest again returns the existing job.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Submit {
-    /// The job's manifest.
-    pub manifest: Manifest,
-    /// The digest of the encoded manifest.
-    pub digest: Digest,
-    /// The scientist's key.
-    pub submitter: Key,
-    /// The scientist's signature, already verified by the driver.
-    pub signature: Signature,
-    /// The total size of the manifest and of the distinct blobs it names, measured by the driver.
-    pub stored_bytes: u64,
 }
 
 /// Requests leases for a host.

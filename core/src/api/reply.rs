@@ -33,7 +33,8 @@ pub enum Reply {
         /// False if the same manifest had been submitted before.
         is_new: bool,
     },
-    /// Acknowledges `Come`, `Go`, `Pause`, `MarkExpiry`, `Repair` and `Discard`.
+    /// Acknowledges `Come`, `Go`, `Pause`, `MarkExpiry`, `Repair`, `Discard`, `IndexResults` and
+    /// `Expand`.
     Noted,
     /// Reply to `DefineWorkflow`: the job whose id identifies the workflow.
     WorkflowDefined(JobId),

@@ -33,6 +33,10 @@ pub const DEPENDENCIES_MAX: usize = 1_000;
 pub const EDGES_MAX: u64 = 100_000_000;
 /// The maximum number of pairs of a unit and its predecessor that a manifest lists explicitly.
 pub const LISTED_EDGES_MAX: usize = 1_000_000;
+/// The maximum number of values that a job's dependencies compare, to match units by parameters.
+pub const JOINED_VALUES_MAX: usize = 20_000_000;
+/// The maximum total size of the outputs from which one stage takes the values of an axis.
+pub const FAN_OUT_BYTES_MAX: u64 = 64 * 1_024 * 1_024;
 /// The maximum number of stages of a workflow.
 pub const STAGES_MAX: usize = 100;
 /// The maximum number of patterns of temporary outputs of a stage.
@@ -123,6 +127,8 @@ pub const PROBATION_LEASES_MAX: usize = 16;
 pub const PROFILES_MAX: usize = 16;
 /// The maximum number of results that one command copies from another job.
 pub const REUSE_BATCH: usize = 200;
+/// The maximum number of results that one command adds to the index of results.
+pub const INDEX_BATCH: usize = 5_000;
 /// The maximum number of unit rows that one command reads to update dependent units. It still
 /// finishes the current unit, which may have [`INPUTS_MAX`] predecessors.
 pub const UPDATE_READS: usize = 4_000;

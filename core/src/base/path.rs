@@ -14,7 +14,10 @@ pub enum PathError {
         bytes: usize,
     },
     /// The path would escape its folder, or is not portable.
-    #[error("{path:?} is not a plain relative path; use parts such as a/b.txt, without `..`")]
+    #[error(
+        "{path:?} is not a plain relative path; use parts such as a/b.txt, without `..`{}",
+        if .path.contains([':', '\\']) { ", `:` or `\\`" } else { "" }
+    )]
     Unsafe {
         /// The path as it was written.
         path: String,

@@ -7,5 +7,6 @@ pub(super) mod dispute_questions;
 pub(super) mod equivocation;
 pub(super) mod late;
 pub(super) mod payment;
+pub(super) mod reused;
 pub(super) mod sampling;
 pub(super) mod settle;

@@ -3,9 +3,13 @@
 //! One command reads a bounded number of units for this. The remaining updates go to a stored
 //! queue, which `Expire` drains. Every update is idempotent. `WORKFLOWS.md` describes the design.
 
+mod changes;
+mod deferral;
 mod evaluate;
 mod pass;
+mod reuse;
 mod scan;
+mod stop;
 mod temporary;
 
 use self::pass::Pass;
@@ -27,14 +31,16 @@ pub(super) fn propagate(
     }
     let mut pass = Pass::new(store, stored)?;
     loop {
-        for change in std::mem::take(&mut cx.changes) {
-            pass.enqueue(change)?;
-        }
+        changes::enqueue_all(&mut pass, cx)?;
         let Some(update) = pass.next() else { break };
         let rest = run(&mut pass, update, cx)?;
         cx.changes.extend(rest.map(|scope| Change::Update(Update { scope, ..update })));
     }
-    pass.finish(cx)
+    // Ending a cancelled job produces further changes, so repeat until there are none.
+    while pass.defer(cx) {
+        changes::enqueue_all(&mut pass, cx)?;
+    }
+    Ok(pass.into_writes())
 }
 
 /// Runs an update until it is done or the read budget is spent. Returns the unfinished part.
@@ -44,26 +50,35 @@ fn run(
     cx: &mut Context<'_>,
 ) -> Result<Option<Scope>, StoreError> {
     let job = update.job;
-    if pass.rows.job(job).deleted_at.is_some() {
+    if pass.rows.job(job).deleted_at.is_some() || pass.rows.job(job).workflow.deferral.is_some() {
         return Ok(None);
     }
-    match update.scope {
-        Scope::Dependents { .. } => return evaluate_dependents(pass, update, cx),
+    Ok(match update.scope {
+        Scope::Dependents { .. } => evaluate_dependents(pass, update, cx)?,
         Scope::Units { from, until } => {
             for index in from..until {
-                if pass.is_spent() {
+                if pass.should_yield(cx) {
                     return Ok(Some(Scope::Units { from: index, until }));
                 }
                 evaluate::unit(pass, job.unit(index), evaluate::Cause::Sweep, cx)?;
             }
+            None
         }
-        Scope::RestoreInputs(index) => temporary::restore_inputs(pass, job.unit(index), cx)?,
-        Scope::Recompute(index) => temporary::recompute_discarded(pass, job.unit(index), cx)?,
-        Scope::Discard(from) => {
-            return Ok(temporary::discard(pass, job, from, cx)?.map(Scope::Discard));
+        Scope::RestoreInputs(index) => {
+            temporary::restore_inputs(pass, job.unit(index), cx).map(|()| None)?
         }
-    }
-    Ok(None)
+        Scope::Recompute(index) => {
+            temporary::recompute_discarded(pass, job.unit(index), cx).map(|()| None)?
+        }
+        Scope::Discard(from) => temporary::discard_all(pass, job, from, cx)?.map(Scope::Discard),
+        Scope::DiscardInputs { index, nth } => {
+            temporary::discard_inputs(pass, job.unit(index), nth)?
+                .map(|nth| Scope::DiscardInputs { index, nth })
+        }
+        Scope::Restore(from) => temporary::restore(pass, job, from, cx)?.map(Scope::Restore),
+        Scope::Reuse(from) => reuse::sweep(pass, job, from, cx)?.map(Scope::Reuse),
+        Scope::ApplyStop(from) => stop::apply(pass, job, from, cx)?.map(Scope::ApplyStop),
+    })
 }
 
 /// Runs a [`Scope::Dependents`] update: evaluates one job's units that read a given unit. Returns
@@ -83,7 +98,7 @@ fn evaluate_dependents(
     for (dependency, _) in dependencies.filter(|(_, job)| **job == source.job) {
         while let Some(index) = links.dependencies.dependent(dependency as usize, source.index, nth)
         {
-            if pass.is_spent() {
+            if pass.should_yield(cx) {
                 return Ok(Some(Scope::Dependents { of: source, is_changed, dependency, nth }));
             }
             evaluate::unit(pass, update.job.unit(index), cause, cx)?;

@@ -5,30 +5,42 @@
 
 pub mod artefact;
 pub mod axis;
-mod check;
+pub(crate) mod check;
 pub mod dependency;
 pub mod draft;
 pub mod error;
+mod fingerprint;
 pub(crate) mod matching;
 pub mod output_pattern;
+pub mod parameters;
+pub mod paths;
+pub mod plan;
 pub mod profile;
 mod seed;
+mod stop;
 pub mod table;
 pub mod template;
 pub mod unit;
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 pub use artefact::{AppVersion, Artefact, Input, Source};
 pub use axis::{Axis, Values};
 pub use dependency::{Dependencies, Dependency};
 pub use draft::Draft;
-pub use error::ManifestError;
+pub use error::{ManifestError, StageError};
 #[doc(hidden)]
 pub use output_pattern as kept;
+pub use stop::Stop;
 pub use table::Table;
 pub use template::Template;
 pub use unit::{UnitSpec, unit_seed};
 
+use self::plan::StagePlan;
+use self::unit::Recipe;
 use crate::base::digest::Digest;
+use crate::base::key::Key;
 use crate::base::limits::{COMPILE_BYTES_PER_BYTE, MEMORY_BYTES_MAX};
 use crate::job::file_axis::FileAxis;
 use crate::job::private::{InputKey, JobSecret};
@@ -44,7 +56,22 @@ pub struct Manifest {
     units_total: u32,
     seed: Option<seed::Seed>,
     dependencies: Dependencies,
+    stop: Stop,
+    role: Role,
     allows_browsers: bool,
+}
+
+/// How a manifest relates to an axis whose values an earlier stage writes.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Role {
+    /// It has no such axis.
+    #[default]
+    Plain,
+    /// It is a *deferred stage*, whose units are only examples. The coordinator applies the plan
+    /// once the values are verified.
+    Deferred(Box<StagePlan>),
+    /// It is the *expansion* of the deferred stage with this manifest digest.
+    Expansion(Digest),
 }
 
 impl Manifest {
@@ -67,6 +94,8 @@ impl Manifest {
             units_total,
             seed: None,
             dependencies: Dependencies::default(),
+            stop: Stop::default(),
+            role: Role::Plain,
             allows_browsers: true,
         })
     }
@@ -76,7 +105,10 @@ impl Manifest {
     /// # Errors
     /// If they do not fit the rest of the manifest, or exceed a limit.
     pub fn with_dependencies(self, list: Vec<Dependency>) -> Result<Self, ManifestError> {
-        let dependencies = Dependencies::new(self.lengths().collect(), list)?;
+        let dependencies = match self.draft.app.profile >= profile::PIPELINE {
+            true => Dependencies::named(&self.draft.axes, list)?,
+            false => Dependencies::new(self.lengths().collect(), list)?,
+        };
         if !dependencies.is_empty() {
             dependency::against_draft(&dependencies, &self.draft)?;
         }
@@ -87,6 +119,60 @@ impl Manifest {
     #[must_use]
     pub fn dependencies(&self) -> &Dependencies {
         &self.dependencies
+    }
+
+    /// Sets the conditions under which the job skips its remaining units.
+    ///
+    /// # Errors
+    /// If they do not fit the rest of the manifest.
+    pub fn with_stop(self, stop: Stop) -> Result<Self, ManifestError> {
+        check::stop(&stop, &self.draft)?;
+        Ok(Self { stop, ..self })
+    }
+
+    /// The conditions under which the job skips its remaining units.
+    #[must_use]
+    pub fn stop(&self) -> &Stop {
+        &self.stop
+    }
+
+    /// Makes it a deferred stage, or an expansion of one.
+    ///
+    /// # Errors
+    /// If its profile has neither, or the plan's axes are invalid.
+    pub fn with_role(self, role: Role) -> Result<Self, ManifestError> {
+        if role != Role::Plain {
+            check::has_profile(&self.draft, profile::PIPELINE, "an axis from another stage")?;
+        }
+        if let Role::Deferred(plan) = &role {
+            check::grid(&plan.axes)?;
+        }
+        Ok(Self { role, ..self })
+    }
+
+    /// Whether it is a deferred stage, or an expansion of one.
+    #[must_use]
+    pub fn role(&self) -> &Role {
+        &self.role
+    }
+
+    /// The plan of a deferred stage.
+    #[must_use]
+    pub fn plan(&self) -> Option<&StagePlan> {
+        if let Role::Deferred(plan) = &self.role { Some(plan) } else { None }
+    }
+
+    /// The manifest digests of the jobs that it reads.
+    #[must_use]
+    pub fn sources(&self) -> BTreeSet<Digest> {
+        let planned = self.plan().into_iter().flat_map(StagePlan::sources);
+        self.dependencies.list().iter().filter_map(Dependency::source).chain(planned).collect()
+    }
+
+    /// Whether some of its units may be skipped, which only readers with named inputs handle.
+    #[must_use]
+    pub fn may_skip(&self) -> bool {
+        !self.stop.is_empty() || self.dependencies.is_named()
     }
 
     /// The files that are not on an axis: inputs of all units, or of the first generation.
@@ -109,9 +195,8 @@ impl Manifest {
     /// # Errors
     /// If workers of the manifest's profile do not support a seed.
     pub fn with_seed(self, seed: Option<u64>) -> Result<Self, ManifestError> {
-        let (profile, needed) = (self.draft.app.profile, profile::SEEDED);
-        if seed.is_some() && profile < needed {
-            return Err(ManifestError::Profile { profile, need: "a seed", needed });
+        if seed.is_some() {
+            check::has_profile(&self.draft, profile::SEEDED, "a seed")?;
         }
         Ok(Self { seed: seed.map(|seed| seed::Seed::new(seed, &self.draft.axes)), ..self })
     }
@@ -140,10 +225,7 @@ impl Manifest {
     /// parameters, or, without a seed, from `digest` (this manifest's) and `index`.
     #[must_use]
     pub fn unit_seed(&self, digest: &Digest, index: u32) -> [u8; 32] {
-        match &self.seed {
-            Some(seed) => seed.of_unit(&axis::positions(&self.draft.axes, index)),
-            None => unit_seed(digest, index),
-        }
+        self.explicit_seed(index).unwrap_or_else(|| unit_seed(digest, index))
     }
 
     /// Drops the inputs that all units share.
@@ -184,8 +266,7 @@ impl Manifest {
     }
 
     fn lengths(&self) -> impl Iterator<Item = u32> {
-        // The product of the lengths is the number of units, so each length fits.
-        self.draft.axes.iter().map(|axis| u32::try_from(axis.values.count()).unwrap_or(u32::MAX))
+        self.draft.axes.iter().map(Axis::length)
     }
 
     /// The axis of input files that several units share, if any. If there are several such axes,
@@ -205,8 +286,54 @@ impl Manifest {
     /// The specification of unit `index`, without inputs from predecessors; `None` if out of range.
     #[must_use]
     pub fn unit(&self, index: u32) -> Option<UnitSpec> {
+        self.unit_reading(index, &[])
+    }
+
+    /// Like [`unit`](Self::unit), but `{input:…}` in arguments also lists these paths of inputs
+    /// from predecessors.
+    #[must_use]
+    pub fn unit_reading(&self, index: u32, paths: &[&str]) -> Option<UnitSpec> {
+        (index < self.units_total).then(|| self.recipe().spec(index, paths))
+    }
+
+    /// Fills the placeholders in entries of `outputs` with the parameters of unit `index`.
+    #[must_use]
+    pub fn fill_outputs<'a>(&self, patterns: &'a [String], index: u32) -> Cow<'a, [String]> {
+        if !patterns.iter().any(|it| it.contains('{')) {
+            return Cow::Borrowed(patterns);
+        }
+        let values = axis::texts(&axis::positions(&self.draft.axes, index));
+        patterns.iter().map(|it| self.recipe().fill(it, &values).into_owned()).collect()
+    }
+
+    /// The patterns of the outputs that unit `index` keeps.
+    #[must_use]
+    pub fn outputs(&self, index: u32) -> Cow<'_, [String]> {
+        self.fill_outputs(&self.draft.outputs, index)
+    }
+
+    /// The digest of what all units share: their submitter, program and common inputs. Only units
+    /// of jobs with the same scope can have the same result.
+    #[must_use]
+    pub fn scope(&self, submitter: &Key) -> Digest {
+        fingerprint::scope(&self.draft, submitter)
+    }
+
+    /// The digest of the arguments, environment, own inputs and output patterns of unit `index`.
+    #[must_use]
+    pub fn fingerprint(&self, index: u32) -> Digest {
+        fingerprint::unit(self.recipe(), index)
+    }
+
+    /// The seed of unit `index`, if the job has one.
+    #[must_use]
+    pub fn explicit_seed(&self, index: u32) -> Option<[u8; 32]> {
+        Some(self.seed.as_ref()?.of_unit(&axis::positions(&self.draft.axes, index)))
+    }
+
+    fn recipe(&self) -> Recipe<'_> {
         let Self { draft, args, env, dependencies, .. } = self;
-        (index < self.units_total).then(|| unit::spec(draft, args, env, dependencies, index))
+        Recipe { draft, args, env, dependencies }
     }
 
     /// Finds the first unit with these `(name, value)` parameters.
@@ -218,10 +345,29 @@ impl Manifest {
     }
 
     /// Whether the job's outputs include the file that a program wrote at `path`, below `/out` or
-    /// in its working folder.
+    /// in its working folder. If they have placeholders, use [`UnitSpec::outputs`] instead.
     #[must_use]
     pub fn keeps(&self, path: &str) -> bool {
         self.draft.outputs.iter().any(|pattern| self.pattern_matches(pattern, path))
+    }
+
+    /// The entries of `outputs` for which unit `index` wrote none of the files `names`, each with
+    /// its placeholders filled. Those in `optional` are left out.
+    #[must_use]
+    pub fn unwritten(
+        &self,
+        index: u32,
+        names: &[&str],
+        optional: &[String],
+    ) -> Vec<(&str, String)> {
+        let exact: BTreeSet<&str> = names.iter().copied().collect();
+        let is_written = |pattern: &str| {
+            exact.contains(pattern) || names.iter().any(|name| self.pattern_matches(pattern, name))
+        };
+        let filled = self.outputs(index);
+        let entries = self.draft.outputs.iter().zip(filled.iter());
+        let missing = entries.filter(|(entry, it)| !is_written(it) && !optional.contains(entry));
+        missing.map(|(entry, filled)| (entry.as_str(), filled.clone())).collect()
     }
 
     /// Whether `pattern`, an entry of `outputs`, matches the file at `path`.

@@ -17,6 +17,9 @@ pub const LOST: &str = "lost";
 /// The outcome in that table of a temporary output, which is not fetched.
 pub const TEMPORARY: &str = "temporary";
 
+/// The outcome in that table of a declared output that a unit did not write.
+pub const MISSING: &str = "missing";
+
 /// How a job's outputs are laid out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Layout {

@@ -2,7 +2,7 @@
 //!
 //! A job whose results were not fetched is deleted only after a warning and a grace period.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::id::JobId;
 use crate::base::size::Size;
@@ -70,6 +70,7 @@ impl Retention {
     /// Plans the retention actions. `jobs` must contain every job that is not deleted.
     #[must_use]
     pub fn plan(&self, jobs: &[Job], grace: Span, now: Timestamp) -> Vec<(JobId, Action)> {
+        let jobs = &with_summaries(jobs);
         let surplus_at = |at| -> BTreeSet<JobId> {
             self.surplus(jobs.iter().map(Held::from).collect(), at).into_iter().collect()
         };
@@ -116,6 +117,26 @@ impl Retention {
         let (id, when) = (job.id, when.join(", or "));
         Some(format!("the results of job {id} have not been fetched, and will be deleted {when}"))
     }
+}
+
+/// Gives each header the state of its workflow, and the bytes of the stages that are only its own.
+fn with_summaries(jobs: &[Job]) -> Vec<Job> {
+    let mut rows: BTreeMap<JobId, Job> = jobs.iter().map(|job| (job.id, job.clone())).collect();
+    for header in jobs.iter().filter(|job| job.is_header()) {
+        let (mut stages, mut stored_bytes) = (Vec::new(), 0_u64);
+        for id in &header.workflow.stages {
+            let Some(stage) = rows.get(id) else { continue };
+            let is_own = stage.workflow.member_of.len() == 1;
+            let members = [stage.workflow.members(), &[*id]].concat();
+            stages.extend(rows.get(&stage.current_expansion().unwrap_or(*id)).cloned());
+            for member in members.iter().filter(|_| is_own) {
+                let bytes = rows.get_mut(member).map(|it| std::mem::take(&mut it.stored_bytes));
+                stored_bytes = stored_bytes.saturating_add(bytes.unwrap_or(0));
+            }
+        }
+        rows.insert(header.id, Job { stored_bytes, ..header.summary(&stages) });
+    }
+    jobs.iter().filter_map(|job| rows.remove(&job.id)).collect()
 }
 
 fn has_unfetched_results(job: &Job) -> bool {

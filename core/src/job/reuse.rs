@@ -54,6 +54,7 @@ pub fn check(source: &Manifest, target: &Manifest) -> Result<(), Mismatch> {
     let (old, new) = (source.draft(), target.draft());
     let same = [
         ("seed", source.seed() == target.seed()),
+        ("axis.stage", source.plan().is_none() && target.plan().is_none()),
         ("profile", old.app.profile == new.app.profile),
         ("module", (old.app.module, old.app.kind) == (new.app.module, new.app.kind)),
         ("args", old.args == new.args),
@@ -89,7 +90,8 @@ fn fixed(source: &Source) -> Option<Digest> {
     }
 }
 
-fn is_as_strict(old: &Policy, new: &Policy) -> bool {
+/// Whether results that were verified under `old` meet `new`.
+pub(crate) fn is_as_strict(old: &Policy, new: &Policy) -> bool {
     match (old.confidence, new.confidence) {
         (None, None) => old.quorum >= new.quorum,
         (Some(old), Some(new)) => {

@@ -44,8 +44,8 @@ impl Receipt {
     /// The number of replicas per hundred started units, or 0 if no unit has started.
     #[must_use]
     pub fn copies_per_hundred_units(&self) -> u64 {
-        let started =
-            self.counts.total().saturating_sub(self.counts.waiting).saturating_sub(self.reused);
+        let unstarted = [self.counts.waiting, self.counts.skipped, self.reused];
+        let started = unstarted.into_iter().fold(self.counts.total(), u32::saturating_sub);
         (u64::from(self.tally.leased) * 100).checked_div(u64::from(started)).unwrap_or(0)
     }
 }
@@ -58,6 +58,9 @@ impl fmt::Display for Receipt {
         write!(f, "job {} ({}): {done} of {total} done", self.job, self.name)?;
         if failed + cancelled > 0 {
             write!(f, ", {failed} failed, {cancelled} cancelled")?;
+        }
+        if self.counts.skipped > 0 {
+            write!(f, ", {} skipped", self.counts.skipped)?;
         }
         match (self.reached, self.quorum) {
             (Some(reached), _) => write!(f, "; {reached}")?,
@@ -101,12 +104,12 @@ pub(super) fn build(store: &dyn Store, job: Job) -> Result<Receipt, StoreError> 
     let volunteers: BTreeSet<VolunteerId> = vouchers.iter().map(|v| v.volunteer).collect();
     let bound = job.policy.confidence.map(|it| error_bound(store, job.id, it)).transpose()?;
     Ok(Receipt {
+        counts: job.visible_counts(),
         job: job.id,
         name: job.name,
         quorum: job.policy.quorum,
         reached: bound.map(|bound| bound.with_reused(job.reused > 0)),
         disputes: Disputes::load(store, job.id)?,
-        counts: job.counts,
         reused: job.reused,
         tally: job.tally,
         volunteers: volunteers.len(),

@@ -75,8 +75,9 @@ impl Survey {
             UnitState::Done { .. } => &mut self.counts.done,
             UnitState::Failed { .. } => &mut self.counts.failed,
             UnitState::Cancelled => &mut self.counts.cancelled,
+            UnitState::Skipped { .. } => &mut self.counts.skipped,
         } += 1;
-        if unit.is_waiting() {
+        if unit.is_waiting() || unit.is_skipped() {
             return;
         }
         *self.copies.entry(saturating_u16(unit.attempts().count())).or_default() += 1;

@@ -2,7 +2,7 @@
 
 use super::candidates::Candidates;
 use super::jobs::load_job;
-use super::{Disputes, dispute_text, has_unstarted, quota_wait, workflow};
+use super::{Disputes, dispute_text, has_unstarted, inputs, quota_wait, workflow};
 use crate::api::refusal::Refusal;
 use crate::api::reply::{Idle, Roster};
 use crate::base::id::{HostId, JobId, UnitId};
@@ -45,6 +45,7 @@ pub(super) fn explain(
 ) -> Explanation {
     match subject {
         Subject::Job(id) => match load_job(store, id)? {
+            Ok(job) if !job.workflow.stages.is_empty() => explain_workflow(store, &job).map(Ok),
             Ok(job) => Ok(Ok(explain_job(&job) + &dispute_summary(store, id)?)),
             Err(refusal) => Ok(Err(refusal)),
         },
@@ -75,11 +76,34 @@ fn dispute_summary(store: &dyn Store, job: JobId) -> Result<String, StoreError> 
     Ok(if disputes.settled > 0 { format!("; {disputes}") } else { String::new() })
 }
 
+/// The workflow's state, and the stages that have not ended.
+fn explain_workflow(store: &dyn Store, job: &Job) -> Result<String, StoreError> {
+    let stages = workflow::stages(store, job)?;
+    let summary = job.summary(&stages);
+    let open = stages.iter().filter(|stage| !stage.is_ended() && summary.state == JobState::Open);
+    let open: Vec<String> = open.map(|it| format!("{} (job {})", it.stage_name(), it.id)).collect();
+    let text = explain_job(&summary);
+    Ok(if open.is_empty() { text } else { format!("{text}; open stages: {}", open.join(", ")) })
+}
+
 fn explain_job(job: &Job) -> String {
-    let Job { id, counts, .. } = job;
+    let (id, counts) = (job.id, job.visible_counts());
     let (done, failed) = (units(counts.done), counts.failed);
     match job.state {
-        JobState::Finished => format!("job {id} has finished: {done} done, {failed} failed"),
+        JobState::Open if job.workflow.deferral.is_some() => {
+            format!("job {id} has no units yet: they depend on the results of earlier stages")
+        }
+        JobState::Finished if let Some(expansion) = job.current_expansion() => {
+            format!(
+                "job {id} depended on the results of earlier stages; job {expansion} has its units"
+            )
+        }
+        JobState::Finished if job.workflow.deferral.is_some() && failed == 0 => {
+            format!("job {id} has no units, because earlier stages gave it no values")
+        }
+        JobState::Finished => {
+            format!("job {id} has finished: {done} done, {failed} failed{}", skipped(job))
+        }
         JobState::Cancelled => format!("job {id} was cancelled with {done} done"),
         JobState::Cancelling { .. } => {
             format!("job {id} is being cancelled: {} left to stop", units(counts.open))
@@ -93,13 +117,27 @@ fn explain_job(job: &Job) -> String {
         JobState::Open => {
             let started = counts.open + counts.validated;
             let (waiting, ended) = (counts.waiting, counts.ended());
-            let needs = if job.workflow.is_dependent { "inputs or a host" } else { "a host" };
+            let is_dependent = job.workflow.is_dependent || !job.workflow.stages.is_empty();
+            let needs = if is_dependent { "inputs or a host" } else { "a host" };
             format!(
                 "job {id} is running: of {}, {waiting} waiting for {needs}, {started} in progress, \
                  {ended} ended",
                 units(job.units_total),
             )
         }
+    }
+}
+
+/// A clause about the job's skipped units, or an empty string.
+fn skipped(job: &Job) -> String {
+    let reason = match job.workflow.stop.as_deref().filter(|stop| stop.is_met()) {
+        Some(stop) if stop.hits > 0 => " after a hit (`stop.output`)",
+        Some(_) => " after too many failures (`stop.failures`)",
+        None => "",
+    };
+    match job.visible_counts().skipped {
+        0 => String::new(),
+        count => format!(", {count} skipped{reason}"),
     }
 }
 
@@ -113,6 +151,8 @@ fn explain_unit(
         Ok(job) => job,
         Err(refusal) => return Ok(Err(refusal)),
     };
+    let job = workflow::last_stage(store, *job)?;
+    let id = job.id.unit(id.index);
     let units_total = job.units_total;
     if id.index >= units_total {
         return Ok(Err(Refusal::UnknownUnit { unit: id, units_total }));
@@ -121,9 +161,15 @@ fn explain_unit(
     if let Some(origin) = unit.as_ref().and_then(|unit| unit.reused_from) {
         return Ok(Ok(format!("unit {id} needs no host: it reuses the result of unit {origin}")));
     }
+    if job.workflow.deferral.is_some() && job.counts.failed == 0 {
+        return Ok(Ok(explain_job(&job)));
+    }
+    if job.is_stopped() && unit.as_ref().is_none_or(WorkUnit::is_waiting) {
+        return Ok(Ok(format!("unit {id} was skipped, because its job has stopped")));
+    }
     let is_blocked = unit.as_ref().is_none_or(|unit| unit.state == UnitState::Blocked);
     if is_blocked && job.workflow.is_dependent && job.counts.waiting > 0 {
-        return workflow::explain_blocked(store, id).map(Ok);
+        return inputs::explain_blocked(store, id).map(Ok);
     }
     let unit = unit.filter(|unit| !unit.is_waiting());
     // `turn` is the unit's audit assignment.
@@ -186,6 +232,13 @@ fn explain_started(
         }
         UnitState::Failed { reason } => format!("unit {id} has failed: {reason}"),
         UnitState::Cancelled => format!("unit {id} was cancelled with its job"),
+        UnitState::Skipped { last: Some(last) } => {
+            format!("unit {id} was skipped: its trajectory stopped at unit {}", id.job.unit(*last))
+        }
+        UnitState::Skipped { last: None } if job.workflow.is_dependent => {
+            format!("unit {id} was skipped: an optional output that it reads was not written")
+        }
+        UnitState::Skipped { .. } => format!("unit {id} was skipped, because its job has stopped"),
     })
 }
 

@@ -119,6 +119,9 @@ pub enum Wait {
         /// The number of those that are disconnected.
         away: usize,
     },
+    /// Results are being looked up for its units.
+    #[error("the job is copying the results of identical units from earlier jobs")]
+    Copying,
 }
 
 impl fmt::Display for Forecast {
@@ -137,7 +140,10 @@ impl Wait {
     #[must_use]
     pub fn for_paused_job(job: &Job) -> Option<Self> {
         let reusing = job.reusing.map(|cursor| Self::Reusing(cursor.source));
-        job.held_at.map(|_| Self::Held(job.id)).or(reusing)
+        let copying = job.reuse.is_copying.then_some(Self::Copying);
+        let stale = job.workflow.member_of.first().filter(|_| job.workflow.is_stale);
+        let stale = stale.map(|deferred| Self::Source(*deferred));
+        job.held_at.map(|_| Self::Held(job.id)).or(reusing).or(copying).or(stale)
     }
 
     /// Whether the job cannot finish until another host joins.
@@ -151,6 +157,7 @@ impl Wait {
             | Self::SharedNetwork { .. } => true,
             Self::Held(_)
             | Self::Reusing(_)
+            | Self::Copying
             | Self::Source(_)
             | Self::Paused
             | Self::Away { .. }

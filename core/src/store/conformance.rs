@@ -12,7 +12,7 @@ pub mod scientists;
 mod differential;
 mod engine_run;
 pub mod trusted;
-mod workflows;
+pub mod workflows;
 
 use super::Store;
 
@@ -54,6 +54,10 @@ macro_rules! store_conformance {
             rollback_discards_writes
             engine_completes_a_job
             reads_match_the_memory_store
+        }
+        $crate::store_conformance! { $fixture => workflows
+            jobs_share_a_manifest
+            results_are_found_by_key
         }
         $crate::store_conformance! { $fixture => trusted
             settling_jobs_are_found

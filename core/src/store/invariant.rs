@@ -67,7 +67,7 @@ pub fn check_step(before: &dyn Store, after: &dyn Store) -> Result<(), Violation
     for old in &before.units {
         let new = units.get(&old.id);
         let new = new.ok_or_else(|| broken(format_args!("unit {} has vanished", old.id)))?;
-        let is_discarded = old.reused_from.is_some() && new.reopened > old.reopened;
+        let is_discarded = old.reused_from.is_some() && old != *new;
         if !is_discarded {
             unit::check_step(old, new, &after.jobs[&old.id.job], &after.hosts)?;
         }
@@ -85,8 +85,11 @@ pub fn check_step(before: &dyn Store, after: &dyn Store) -> Result<(), Violation
             && new.is_some_and(|new| new.ended_at.is_none_or(|at| Some(at) > old.ended_at));
         let is_deleted = new.is_some_and(|new| new.deleted_at.is_some());
         // Dependent units change with their predecessors; the `workflow` module checks them.
-        let is_in_workflow =
-            new.is_some_and(|new| new.workflow.is_dependent || new.workflow.temporary_until > 0);
+        let is_in_workflow = new.is_some_and(|new| {
+            let has_temporary =
+                old.workflow.temporary_until > 0 || new.workflow.temporary_until > 0;
+            new.workflow.is_dependent || has_temporary || new.is_header()
+        });
         ensure!(
             is_same || is_reopened || is_retried || is_deleted || is_in_workflow,
             "job {id} changed after its end"
@@ -114,6 +117,8 @@ fn is_unchanged(old: &Job, new: &Job) -> bool {
                 stored_bytes,
                 policy,
                 expiry,
+                reuse: new.reuse,
+                optional_outputs: new.optional_outputs.clone(),
                 workflow: new.workflow.clone(),
                 ..old.clone()
             }
@@ -132,6 +137,7 @@ fn check_counts<'a>(job: &Job, units: impl Iterator<Item = &'a WorkUnit>) -> Res
             UnitState::Done { .. } => actual.done += 1,
             UnitState::Failed { .. } => actual.failed += 1,
             UnitState::Cancelled => actual.cancelled += 1,
+            UnitState::Skipped { .. } => actual.skipped += 1,
         }
     }
     let never_started = job.units_total - rows;
@@ -168,7 +174,8 @@ fn check_end(job: &Job) -> Result<(), Violation> {
     if job.deleted_at.is_some() {
         return ensure!(job.is_cancelled(), "job {} is deleted but active", job.id);
     }
-    let has_ended = job.counts.ended() == job.units_total;
+    let unstarted = if job.is_stopped() { job.counts.waiting } else { 0 };
+    let has_ended = job.counts.ended() + unstarted == job.units_total;
     let is_continuing = matches!(job.state, JobState::Settling(_) | JobState::Retrying { .. })
         || (job.state == JobState::Open && job.workflow.updates > 0);
     let has_ended = has_ended && !is_continuing;

@@ -23,6 +23,7 @@ use crate::credit::ledger::LedgerRow;
 use crate::host::Host;
 use crate::host::volunteer::Volunteer;
 use crate::job::requirement::Capabilities;
+use crate::job::result_index::IndexEntry;
 use crate::job::workflow::{Links, Update};
 use crate::job::{Job, JobState};
 use crate::trust::job_stats::HostJobStats;
@@ -33,12 +34,13 @@ use crate::unit::{UnitState, WorkUnit};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MemoryStore {
     jobs: BTreeMap<JobId, Job>,
-    jobs_by_manifest: BTreeMap<Digest, JobId>,
+    jobs_by_manifest: BTreeSet<(Digest, JobId)>,
     jobs_open: BTreeSet<JobId>,
     jobs_settling: BTreeSet<JobId>,
     jobs_swept: BTreeSet<JobId>,
     links: BTreeMap<JobId, Arc<Links>>,
     updates: VecDeque<Update>,
+    results: BTreeMap<(Digest, UnitId), IndexEntry>,
     units: BTreeMap<UnitId, Arc<WorkUnit>>,
     units_ready: BTreeMap<UnitId, Timestamp>,
     units_by_ready_at: BTreeSet<(Timestamp, UnitId)>,
@@ -82,6 +84,13 @@ impl MemoryStore {
         ids.iter().filter_map(|id| self.jobs.get(id)).take(limit).cloned().collect()
     }
 
+    /// The undeleted jobs with this manifest, newest first.
+    fn jobs_with(&self, manifest: &Digest) -> impl Iterator<Item = &Job> {
+        let ids = self.jobs_by_manifest.range((*manifest, JobId(0))..=(*manifest, JobId(u64::MAX)));
+        let jobs = ids.rev().filter_map(|(_, id)| self.jobs.get(id));
+        jobs.filter(|job| job.deleted_at.is_none() && !job.is_header())
+    }
+
     fn write(&mut self, write: Write) {
         match write {
             Write::PutJob(job) => self.put_job(*job),
@@ -90,6 +99,9 @@ impl MemoryStore {
             }
             Write::PushUpdate(update) => self.updates.push_back(update),
             Write::PopUpdates(count) => drop(self.updates.drain(..count.min(self.updates.len()))),
+            Write::IndexResults(entries) => {
+                self.results.extend(entries.into_iter().map(|it| ((it.key, it.unit), it)));
+            }
             Write::PutUnit(unit) => self.put_unit(unit),
             Write::PutHost(host) => self.put_host(*host),
             Write::PutVolunteer(volunteer) => {
@@ -143,9 +155,7 @@ impl MemoryStore {
             }
             JobState::Cancelled | JobState::Finished => {}
         }
-        if job.deleted_at.is_none() {
-            self.jobs_by_manifest.insert(job.manifest, job.id);
-        }
+        self.jobs_by_manifest.insert((job.manifest, job.id));
         self.jobs.insert(job.id, job);
     }
 

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use crate::base::digest::Digest;
 use crate::unit::replica::{Output, Replica, ReplicaState};
 use crate::unit::results::STDOUT;
-use crate::unit::{Dataflow, UnitState, WorkUnit};
+use crate::unit::{Dataflow, Trigger, UnitState, WorkUnit};
 
 impl WorkUnit {
     /// See [`Dataflow::inputs`].
@@ -43,6 +43,12 @@ impl WorkUnit {
         self.dataflow.as_ref().map_or(&[], |it| &it.discarded)
     }
 
+    /// See [`Dataflow::trigger`].
+    #[must_use]
+    pub fn trigger(&self) -> Option<Trigger> {
+        self.dataflow.as_ref()?.trigger
+    }
+
     /// Whether the unit counts as waiting, like a unit without a row.
     #[must_use]
     pub fn is_waiting(&self) -> bool {
@@ -73,6 +79,13 @@ impl WorkUnit {
         if let UnitState::Done { canonical } = self.state {
             self.edit_dataflow(|it| it.previous = Some(canonical));
         }
+    }
+
+    /// Removes a reused result with its replicas. The unit is then open.
+    pub(crate) fn forget_reused(&mut self) {
+        let trigger = self.trigger();
+        *self = Self { reopened: 1, ..Self::new(self.id) };
+        self.edit_dataflow(|it| it.trigger = trigger);
     }
 
     /// Discards the bytes of these outputs. Their digests stay.

@@ -130,6 +130,10 @@ pub struct Usage {
     /// Completed steps, at most [`STEPS_MAX`](crate::base::limits::STEPS_MAX); 0 for a command.
     /// Only a [dispute](crate::unit::dispute) verifies this number.
     pub steps: u64,
+    /// Whether the program drew no random bytes and read no clock. False if that is unknown.
+    pub ignored_seed: bool,
+    /// Whether the memory limit refused no allocation. False if that is unknown.
+    pub had_enough_memory: bool,
 }
 
 /// The resumable state of a replica of a step program, as a blob.

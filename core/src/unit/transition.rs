@@ -134,6 +134,13 @@ pub fn cancel(unit: &mut WorkUnit) -> Vec<u16> {
     aborted
 }
 
+/// Skips an open unit. Returns the numbers of the aborted replicas.
+pub(crate) fn skip(unit: &mut WorkUnit) -> Vec<u16> {
+    let aborted = cancel(unit);
+    unit.state = UnitState::Skipped { last: None };
+    aborted
+}
+
 /// Restarts a unit that ended without outputs. Returns the numbers of the aborted replicas.
 pub fn retry(unit: &mut WorkUnit, now: Timestamp) -> Vec<u16> {
     let mut aborted = Vec::new();

@@ -444,7 +444,14 @@ pub(crate) fn submission(draft: Draft) -> Command {
     let manifest = Manifest::new(draft).unwrap();
     let (submitter, signature) = (SCIENTIST, Signature([0; 64]));
     let stored_bytes = 1_000;
-    Command::Submit(Box::new(Submit { manifest, digest, submitter, signature, stored_bytes }))
+    Command::Submit(Box::new(Submit {
+        manifest,
+        digest,
+        submitter,
+        signature,
+        stored_bytes,
+        options: Default::default(),
+    }))
 }
 
 pub(crate) fn retry_command(job: JobId, by: Key) -> Command {

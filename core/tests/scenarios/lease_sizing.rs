@@ -1,7 +1,7 @@
 //! Lease sizing and rebalancing: no host idles while another has queued units, and a job's last
 //! units do not wait for slow, absent or paused hosts.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 
 use manyhands_core::api::command::{Command, Outcome};
 use manyhands_core::api::effect::Effect;
@@ -358,4 +358,21 @@ fn sweep_does_not_end_with_its_longest_units() {
     }
     let run_time = grid.now.since(started_at).0;
     assert!(run_time * 10 <= bound * 11, "{run_time} ms, but the lower bound is {bound}");
+}
+
+/// A job's last units are never queued, so they need a slot that another job does not fill.
+#[test]
+fn last_units_of_a_job_are_not_starved_by_a_full_queue() {
+    let (mut grid, hosts) = metered_grid(1);
+    let (host, run_time) = (hosts[0], Span::seconds(2));
+    let (few, many) = (grid.job(4, quorum_of(1)), grid.job(600, quorum_of(1)));
+    let mut queue = VecDeque::new();
+    for _ in 0..30 {
+        queue.extend(grid.lease(host, 500));
+        grid.wait(run_time);
+        answer(&mut grid, host, queue.pop_front().unwrap(), run_time);
+        grid.assimilate();
+    }
+    assert!(grid.job_row(few).is_ended(), "{:?}", grid.job_row(few).counts);
+    assert!(grid.job_row(many).counts.done >= 20);
 }

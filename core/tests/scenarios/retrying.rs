@@ -12,8 +12,15 @@ use manyhands_core::unit::replica::Usage;
 
 use crate::grid::{Grid, app_error, host_error, quorum_of, retry_command, success_with};
 
-const WORK: Usage =
-    Usage { cpu_ms: 0, wall_ms: 0, memory_bytes_peak: 0, work: 1_000_000, steps: 0 };
+const WORK: Usage = Usage {
+    cpu_ms: 0,
+    wall_ms: 0,
+    memory_bytes_peak: 0,
+    work: 1_000_000,
+    steps: 0,
+    ignored_seed: false,
+    had_enough_memory: false,
+};
 
 /// The grid has only two hosts. Both recompute the failed unit, and keep their earlier credit.
 #[test]

@@ -48,7 +48,11 @@ fn why(study: &Study, unit: UnitId) -> String {
 fn mark_temporary(study: &mut Study) {
     let stages = [(START, "answer"), (RUN, "answer"), (SUM, "answer")];
     let stages = stages.map(|(job, name)| (job, vec![name.to_owned()])).to_vec();
-    let reply = study.grid.send(Command::DefineWorkflow(DefineWorkflow { by: SCIENTIST, stages }));
+    let reply = study.grid.send(Command::DefineWorkflow(DefineWorkflow {
+        by: SCIENTIST,
+        stages,
+        name: None,
+    }));
     assert_eq!(reply, Reply::WorkflowDefined(SUM));
 }
 
@@ -231,9 +235,11 @@ fn discarded_outputs_are_recomputed_for_a_retraction_and_for_a_new_reader() {
     let mut study = Study::new(1, 4);
     let (pair, honest, lie) = (study.hosts::<2>(), study.hosts::<2>(), RUN.unit(2));
     mark_temporary(&mut study);
-    (0..2).for_each(|_| _ = study.round(&honest, no_tampering));
+    study.round(&honest, no_tampering);
     discard(&mut study);
     assert!(study.result(START.unit(0)).is_some(), "a later stage needs it");
+    study.round(&honest, no_tampering);
+    assert_eq!(study.result(START.unit(0)), None, "its only reader is done");
     study.round(&honest, no_tampering);
     study.round(&pair, lie_about(lie));
     study.run(&honest, no_tampering);
@@ -362,4 +368,15 @@ fn any_sequence_of_lies_suspensions_cancels_and_restarts_gives_the_honest_result
         assert_eq!(study.result(SUM.unit(0)), Some(study.expected()), "seed {seed}");
         assert_correct(&study);
     }
+}
+
+#[test]
+fn earlier_stage_goes_before_the_units_that_it_has_released() {
+    let mut study = Study::new(12, 4);
+    let hosts: [_; 2] = study.hosts();
+    study.round(&hosts, no_tampering);
+    assert_eq!(study.grid.store.units_released(RUN, 99).unwrap().len(), 8);
+    let jobs: Vec<JobId> =
+        (0..5).map(|_| study.grid.lease_one(hosts[0]).replica.unit.job).collect();
+    assert_eq!(jobs, [START, START, START, START, RUN]);
 }

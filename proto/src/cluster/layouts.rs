@@ -7,9 +7,9 @@ use manyhands_core::account::invite::{Invite, Role};
 use manyhands_core::account::quota::{Change, Quota, Reached};
 use manyhands_core::account::rank::Rank;
 use manyhands_core::api::command::{
-    Adjust, Administer, Admit, Allot, Appoint, Cancel, Claim, Command, Delete, Enrol, ExpiryMark,
-    Extend, Forget, Outcome, Pardon, Renew, Renewal, ReplicaReport, Report, Request, Retry, Revoke,
-    Signed, Submit,
+    Adjust, Administer, Admit, Allot, Appoint, Cancel, Claim, Command, Delete, Enrol, Expand,
+    Expansion, ExpiryMark, Extend, Forget, Outcome, Pardon, Renew, Renewal, ReplicaReport, Report,
+    Request, Retry, ReuseMode, Revoke, Signed, Submit, SubmitOptions,
 };
 use manyhands_core::api::effect::Effect;
 use manyhands_core::api::refusal::Refusal;
@@ -27,6 +27,7 @@ use manyhands_core::host::lease::Replay;
 use manyhands_core::job::ReuseCursor;
 use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_core::job::requirement::{Capabilities, Kind, Misfit};
+use manyhands_core::job::result_index::{IndexEntry, IndexResults, ReuseState};
 use manyhands_core::job::reuse::CopyResults;
 use manyhands_core::job::workflow::DefineWorkflow;
 use manyhands_core::schedule::forecast::{Forecast, Wait};
@@ -103,7 +104,12 @@ layouts! {
     structs {
         Enrol { key, nickname, block, capabilities, token, copied_from }
         Admit { key, name, token }
-        Submit { manifest, digest, submitter, signature, stored_bytes }
+        Submit { manifest, digest, submitter, signature, stored_bytes, options }
+        SubmitOptions { reuse, sources, optional, temporary, is_read }
+        Expand { job, revision, expansion }
+        IndexResults { job, entries, complete }
+        IndexEntry { key, unit, inputs }
+        ReuseState { scope, has_seed, memory_bytes, results, indexed, from, is_copying }
         Request { host, count, block, outlook } // `outlook`: the availability forecast
         Claim { host, block, job, units }
         Renew { host, renewals }
@@ -136,11 +142,11 @@ layouts! {
         RaisedLimits { memory_bytes, cpu_ms }
         Capabilities { slots, memory_bytes, profiles, isa, os, version, applies_raised_limits }
         CopyResults { job, from, until, pairs }
-        DefineWorkflow { by, stages }
+        DefineWorkflow { by, stages, name }
         Forecast { left, waits }
         Presence { host, slots, gives_back } // `gives_back`: returns recalled leases
         Proof { signature, path }
-        Usage { cpu_ms, wall_ms, memory_bytes_peak, work, steps }
+        Usage { cpu_ms, wall_ms, memory_bytes_peak, work, steps, ignored_seed, had_enough_memory }
         CheckpointRef { digest, step, bytes, state_hash }
         Output { name, digest, bytes, inline }
     }
@@ -151,8 +157,10 @@ layouts! {
             Discard(a), Adjust(a), Come(a), Go(a), Foresee(a), Request(a), Claim(a), Renew(a),
             Report(a), Expire, Assimilate(a), Cancel(a), Retry(a), Delete(a), MarkExpiry(a, b),
             Repair(a), Pardon(a), Forget(a), Allot(a), Appoint(a), Revoke(a), Pause(a), Roster,
-            Administer(a),
+            Administer(a), IndexResults(a), Expand(a),
         }
+        ReuseMode { Job, Units, Fresh, }
+        Expansion { Job(a), Empty, Failed(a), }
         ExpiryMark { Fetched(a), Announced(a), }
         Outcome {
             Success { outputs, usage }, AppError { error, message, usage }, HostError { message },
@@ -218,7 +226,7 @@ layouts! {
             Volunteers { needed, joined }, SharedNetwork { volunteers, parties },
             // `Newcomer`: waiting for another volunteer. `Away`: hosts are paused or offline.
             HostErrors { failing, host, message }, Newcomer { joined }, Units { begun, max },
-            Stored { held, max }, Away { able, resting, away },
+            Stored { held, max }, Away { able, resting, away }, Copying,
         }
         OutputError { Name(a), Inline { bytes }, Digest, }
         // `Came` and `Went`: hosts connected to or disconnected from other coordinators.

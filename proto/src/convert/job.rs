@@ -6,7 +6,8 @@ use manyhands_core::base::limits::{
     BROKEN_ENGINES_MAX, BROKEN_HOSTS_MAX, NAME_BYTES_MAX, OUTPUTS_MAX,
 };
 use manyhands_core::job::{Counts, Job, JobState};
-use manyhands_core::query::{BrokenEngine, Disputes, Subject};
+use manyhands_core::query::reuse::Miss;
+use manyhands_core::query::{BrokenEngine, Disputes, StagePreview, Subject};
 use manyhands_core::unit::replica::{self, Output};
 
 use super::error::WireError;
@@ -35,6 +36,7 @@ impl From<Counts> for v1::UnitCounts {
             done: counts.done.into(),
             failed: counts.failed.into(),
             cancelled: counts.cancelled.into(),
+            skipped: counts.skipped.into(),
         }
     }
 }
@@ -50,6 +52,7 @@ impl TryFrom<v1::UnitCounts> for Counts {
             done: narrow("done", wire.done)?,
             failed: narrow("failed", wire.failed)?,
             cancelled: narrow("cancelled", wire.cancelled)?,
+            skipped: narrow("skipped", wire.skipped)?,
         };
         if u64::from(counts.total()) != wire.total {
             return Err(WireError::domain("total", &"must be the sum of the other counts"));
@@ -63,12 +66,20 @@ impl From<Job> for v1::Job {
     /// row lacks.
     fn from(job: Job) -> Self {
         let stage = |id: &JobId| Self { id: id.0, ..Self::default() };
+        let is_unseeded = job.reuse.scope.is_some() && !job.reuse.has_seed;
+        let seed_dependent = job.counts.done.saturating_sub(job.reuse.results);
         Self {
+            units: Some(job.visible_counts().into()),
+            is_header: job.is_header(),
+            is_updating: job.is_updating(),
+            is_deferred: job.workflow.deferral.is_some(),
+            seed_dependent: if is_unseeded { seed_dependent.into() } else { 0 },
+            member_of: job.workflow.member_of.iter().map(|id| id.0).collect(),
+            optional: job.optional_outputs,
             id: job.id.0,
             manifest: digest_bytes(&job.manifest),
             name: job.name,
             state: v1::JobState::from(job.state).into(),
-            units: Some(job.counts.into()),
             submitted_at_ms: job.submitted_at.0,
             ended_at_ms: job.ended_at.map(|at| at.0),
             credit_micro: 0,
@@ -89,6 +100,23 @@ impl From<Job> for v1::Job {
             sources: job.workflow.sources.iter().map(|id| id.0).collect(),
             temporary: job.workflow.temporary,
             is_dependent: job.workflow.is_dependent,
+        }
+    }
+}
+
+impl From<StagePreview> for v1::Preview {
+    fn from(preview: StagePreview) -> Self {
+        let StagePreview { reused, skipped, undecided, missed, examples, .. } = preview;
+        let count = |miss| missed.get(&miss).copied().unwrap_or(0);
+        Self {
+            reused,
+            skipped,
+            undecided,
+            without_result: count(Miss::NoResult),
+            less_verified: count(Miss::Assurance),
+            other_limits: count(Miss::Limit),
+            discarded: count(Miss::Discarded),
+            examples,
         }
     }
 }

@@ -8,10 +8,10 @@ use super::error::WireError;
 use super::field::check_count;
 
 /// A repeated field's name, the path of field numbers that leads to it, and its maximum length.
-pub(super) type ListLimit = (&'static str, &'static [u32], usize);
+pub(super) type ListLimit<'a> = (&'static str, &'a [u32], usize);
 
 /// Rejects an encoded message in which a list exceeds its limit.
-pub(super) fn check(message: &[u8], limits: &[ListLimit]) -> Result<(), WireError> {
+pub(super) fn check(message: &[u8], limits: &[ListLimit<'_>]) -> Result<(), WireError> {
     for (field, path, max) in limits {
         let items = count(message, path).map_err(|error| WireError::undecodable(field, error))?;
         check_count(field, *max, items)?;
@@ -57,7 +57,7 @@ mod tests {
         manifest.encode_to_vec()
     }
 
-    const LIMITS: [ListLimit; 3] = [
+    const LIMITS: [ListLimit<'_>; 3] = [
         ("axes", &[8], 2),
         ("axes.list.values", &[8, 2, 1], 5),
         ("axes.files.files", &[8, 4, 1], 5),

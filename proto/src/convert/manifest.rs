@@ -7,6 +7,7 @@
 mod app;
 mod axis;
 mod dependency;
+mod plan;
 mod policy;
 mod source;
 
@@ -32,30 +33,67 @@ pub const MANIFEST_SIGNATURE: Context = Context::new("manyhands manifest v1");
 pub const MANIFEST_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// List lengths that are checked before a manifest is decoded.
-const LIST_LIMITS: [ListLimit; 13] = [
+const LIST_LIMITS: [ListLimit<'_>; 11] = [
     ("args", &[4], ARGS_MAX),
     ("inputs", &[5], INPUTS_MAX),
     ("outputs", &[7], OUTPUTS_MAX),
     ("axes", &[8], AXES_MAX),
-    ("axes.list.values", &[8, 2, 1], AXES_MAX * AXIS_VALUES_MAX),
-    ("axes.files.files", &[8, 4, 1], AXES_MAX * AXIS_VALUES_MAX),
-    ("axes.table.columns", &[8, 5, 1], AXES_MAX * COLUMNS_MAX),
     ("env", &[11], ENV_MAX),
     ("dependencies", &[13], DEPENDENCIES_MAX),
-    ("dependencies.axes", &[13, 4, 3, 1], DEPENDENCIES_MAX * AXES_MAX),
-    ("dependencies.axes.list.values", &[13, 4, 3, 1, 3, 2, 1], AXES_MAX * AXIS_VALUES_MAX),
-    ("dependencies.axes.files.files", &[13, 4, 3, 1, 3, 4, 1], AXES_MAX * AXIS_VALUES_MAX),
-    ("dependencies.axes.table.columns", &[13, 4, 3, 1, 3, 5, 1], DEPENDENCIES_MAX * COLUMNS_MAX),
+    ("plan.axes", &[15, 1], AXES_MAX),
+    ("plan.inputs", &[15, 3], DEPENDENCIES_MAX),
+    ("plan.inputs.group_by", &[15, 3, 3], DEPENDENCIES_MAX * COLUMNS_MAX),
+    ("plan.inputs.at", &[15, 3, 4], DEPENDENCIES_MAX * COLUMNS_MAX),
+    ("plan.fan_out.columns", &[15, 4, 5], COLUMNS_MAX),
 ];
+
+/// The paths of the lists of a manifest's axes.
+const AXIS_LISTS: [(&str, &[u32]); 2] = [("axes", &[8]), ("plan.axes", &[15, 1])];
+
+/// The paths of the lists of matches with another job's axes.
+const MATCH_LISTS: [&[u32]; 4] =
+    [&[13, 4, 3, 1], &[13, 3, 2], &[15, 3, 1, 4, 3, 1], &[15, 3, 1, 3, 2]];
+
+/// Checks the lengths of all lists in an encoded manifest.
+fn check_lists(bytes: &[u8]) -> Result<(), WireError> {
+    list_limits::check(bytes, &LIST_LIMITS)?;
+    let check = |field, path: &[u32], below: &[u32], max| {
+        list_limits::check(bytes, &[(field, &[path, below].concat(), max)])
+    };
+    for (field, path) in AXIS_LISTS {
+        check_axes(bytes, path, AXES_MAX).map_err(|error| error.within(field))?;
+    }
+    for path in MATCH_LISTS {
+        check("dependencies.axes", path, &[], DEPENDENCIES_MAX * AXES_MAX)?;
+        check("dependencies.axes.conditions", path, &[4, 2], DEPENDENCIES_MAX * COLUMNS_MAX)?;
+        for axis in [&[3][..], &[4, 1]] {
+            let checked = check_axes(bytes, &[path, axis].concat(), DEPENDENCIES_MAX);
+            checked.map_err(|error| error.within("dependencies.axes"))?;
+        }
+    }
+    Ok(())
+}
+
+/// Checks the lists within the axes at `path`, of which there may be `tables_max` tables.
+fn check_axes(bytes: &[u8], path: &[u32], tables_max: usize) -> Result<(), WireError> {
+    let lists: [ListLimit<'_>; 5] = [
+        ("list.values", &[2, 1], AXES_MAX * AXIS_VALUES_MAX),
+        ("files.files", &[4, 1], AXES_MAX * AXIS_VALUES_MAX),
+        ("table.columns", &[5, 1], tables_max * COLUMNS_MAX),
+        ("table.files", &[5, 3], tables_max * COLUMNS_MAX),
+        ("table.files.files", &[5, 3, 2], AXES_MAX * AXIS_VALUES_MAX),
+    ];
+    lists.into_iter().try_for_each(|(field, below, max)| {
+        list_limits::check(bytes, &[(field, &[path, below].concat(), max)])
+    })
+}
 
 /// Encodes a manifest, and returns the bytes and their digest.
 ///
 /// # Errors
 /// If the encoding would exceed [`MANIFEST_BYTES_MAX`].
 pub fn encode_manifest(manifest: &Manifest) -> Result<(Bytes, Digest), WireError> {
-    let dependencies = manifest.dependencies().list().iter().cloned().map(Into::into).collect();
-    let wire =
-        v1::Manifest { seed: manifest.seed(), dependencies, ..manifest.draft().clone().into() };
+    let wire = v1::Manifest::from(manifest);
     let actual = wire.encoded_len();
     if actual > MANIFEST_BYTES_MAX {
         return Err(WireError::new("manifest", Fault::TooLong { max: MANIFEST_BYTES_MAX, actual }));
@@ -71,20 +109,46 @@ pub fn encode_manifest(manifest: &Manifest) -> Result<(Bytes, Digest), WireError
 /// If the bytes are too long, malformed or not canonical, or the manifest is invalid.
 pub fn decode_manifest(bytes: &[u8]) -> Result<Manifest, WireError> {
     bounded("manifest", MANIFEST_BYTES_MAX, bytes)?;
-    list_limits::check(bytes, &LIST_LIMITS).map_err(|error| error.within("manifest"))?;
-    let mut wire =
+    check_lists(bytes).map_err(|error| error.within("manifest"))?;
+    let wire =
         v1::Manifest::decode(bytes).map_err(|error| WireError::undecodable("manifest", error))?;
-    if wire.encode_to_vec() != bytes || !wire.env.is_sorted_by(|a, b| a.name < b.name) {
+    let is_sorted = wire.env.is_sorted_by(|a, b| a.name < b.name);
+    if wire.encode_to_vec() != bytes || !is_sorted || wire.stop == Some(v1::Stop::default()) {
         return Err(WireError::new("manifest", Fault::NotCanonical));
     }
-    let seed = wire.seed;
-    let dependencies =
-        list("dependencies", DEPENDENCIES_MAX, std::mem::take(&mut wire.dependencies));
-    let dependencies = dependencies.map_err(|error| error.within("manifest"))?;
-    let draft = Draft::try_from(wire).map_err(|error| error.within("manifest"))?;
-    let manifest = Manifest::new(draft)
-        .and_then(|manifest| manifest.with_seed(seed)?.with_dependencies(dependencies));
-    manifest.map_err(|error| WireError::domain("manifest", &error))
+    wire.try_into()
+}
+
+impl From<&Manifest> for v1::Manifest {
+    fn from(manifest: &Manifest) -> Self {
+        Self {
+            seed: manifest.seed(),
+            dependencies: manifest.dependencies().list().iter().cloned().map(Into::into).collect(),
+            stop: (!manifest.stop().is_empty()).then(|| manifest.stop().clone().into()),
+            role: plan::encode_role(manifest.role()),
+            ..manifest.draft().clone().into()
+        }
+    }
+}
+
+impl TryFrom<v1::Manifest> for Manifest {
+    type Error = WireError;
+
+    fn try_from(mut wire: v1::Manifest) -> Result<Self, WireError> {
+        let within = |error: WireError| error.within("manifest");
+        let (seed, stop) = (wire.seed, wire.stop.take().map(Into::into).unwrap_or_default());
+        let dependencies = std::mem::take(&mut wire.dependencies);
+        let dependencies = list("dependencies", DEPENDENCIES_MAX, dependencies).map_err(within)?;
+        let role = plan::decode_role(wire.role.take()).map_err(within)?;
+        let manifest = Self::new(Draft::try_from(wire).map_err(within)?).and_then(|manifest| {
+            manifest
+                .with_seed(seed)?
+                .with_dependencies(dependencies)?
+                .with_stop(stop)?
+                .with_role(role)
+        });
+        manifest.map_err(|error| WireError::domain("manifest", &error))
+    }
 }
 
 impl From<Draft> for v1::Manifest {
@@ -100,9 +164,11 @@ impl From<Draft> for v1::Manifest {
             axes: draft.axes.into_iter().map(Into::into).collect(),
             policy: Some(draft.policy.into()),
             secret: draft.secret.as_ref().map_or_else(Bytes::new, digest_bytes),
-            env: draft.env.into_iter().map(|(name, value)| v1::Variable { name, value }).collect(),
+            env: dependency::variables(draft.env),
             seed: None,
             dependencies: Vec::new(),
+            stop: None,
+            role: None,
         }
     }
 }

@@ -13,7 +13,7 @@ use crate::slot::v1::{Note, note};
 /// many.
 const LAYERS_MAX: usize = 16;
 
-const LIST_LIMITS: [ListLimit; 2] =
+const LIST_LIMITS: [ListLimit<'_>; 2] =
     [("ended.success.outputs", &[4, 1, 1], OUTPUTS_MAX), ("ready.walls", &[5, 2], LAYERS_MAX)];
 
 /// Decodes a slot's message. Only its list lengths are validated.

@@ -84,7 +84,7 @@ proptest! {
     #[test]
     fn counts_round_trip(n: [u16; 6]) {
         let [waiting, open, validated, done, failed, cancelled] = n.map(u32::from);
-        let counts = Counts { waiting, open, validated, done, failed, cancelled };
+        let counts = Counts { waiting, open, validated, done, failed, cancelled, skipped: 0 };
         prop_assert_eq!(round_trip::<v1::UnitCounts, Counts>(&counts), counts);
     }
 

@@ -1,6 +1,7 @@
 //! A job's receipt: the coordinator's signed record of its outputs and how they were verified.
 
 mod disputes;
+mod gaps;
 mod reused;
 mod verify;
 
@@ -15,6 +16,7 @@ use manyhands_core::trust::{Confidence, Reached};
 use serde::{Deserialize, Serialize};
 
 pub use self::disputes::{BrokenEngineFacts, DisputeFacts};
+pub use self::gaps::{GapCause, GapFacts};
 pub use self::reused::ReuseFacts;
 pub use super::Inconsistent;
 use super::{DocumentError, hex, sign};
@@ -31,6 +33,9 @@ const REUSE_DOCUMENT: &str = "manyhands receipt 3";
 /// The layout with `inputs`, for jobs whose units read other units.
 const DEPENDENT_SIGNATURE: Context = Context::new("manyhands receipt v4");
 const DEPENDENT_DOCUMENT: &str = "manyhands receipt 4";
+/// The layout with skipped units, with `gaps`, or with both `reused` and `inputs`.
+const PIPELINE_SIGNATURE: Context = Context::new("manyhands receipt v5");
+const PIPELINE_DOCUMENT: &str = "manyhands receipt 5";
 /// The first layout, which has no `disputes`.
 const V1_SIGNATURE: Context = Context::new("manyhands receipt v1");
 const V1_DOCUMENT: &str = "manyhands receipt 1";
@@ -73,6 +78,12 @@ pub struct Receipt {
     /// For a job with dependencies, a digest of all inputs that its units read from other units.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inputs: Option<String>,
+    /// The first 10,000 optional inputs that units with a result ran without.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub gaps: Vec<GapFacts>,
+    /// The number of all such inputs.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub gaps_total: u64,
     /// The first 10,000 hosts whose results were judged, ordered by id.
     pub hosts: Vec<HostFacts>,
     /// The total number of hosts whose results were judged.
@@ -176,6 +187,9 @@ pub struct Units {
     pub failed: u64,
     /// Started units that were cancelled with their job.
     pub cancelled: u64,
+    /// Units that were not needed, because of other units' results.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub skipped: u64,
     /// How often a result was retracted because it relied on a host that was later suspended.
     pub reopened: u64,
 }
@@ -258,9 +272,15 @@ impl Receipt {
         let volunteers: BTreeSet<_> = confirming().map(|(_, votes)| votes.volunteer).collect();
         let isas: BTreeSet<_> = confirming().map(|(host, _)| &host.capabilities.isa).collect();
         let inputs = survey.inputs.digest().map(|digest| digest.to_string());
-        Self {
-            document: if inputs.is_some() { DEPENDENT_DOCUMENT } else { DOCUMENT }.to_owned(),
+        let mut units = Units::from(survey);
+        if job.is_stopped() && !job.is_cancelled() {
+            units.skipped += std::mem::take(&mut units.never_begun);
+        }
+        let receipt = Self {
+            document: String::new(),
             inputs,
+            gaps: Vec::new(),
+            gaps_total: 0,
             summary,
             job: JobFacts::from(job),
             policy: PolicyFacts {
@@ -269,7 +289,7 @@ impl Receipt {
                 replicas_max: job.policy.replicas_max,
             },
             assurance: AssuranceFacts { quorum, audits, claim, assumptions },
-            units: Units::from(survey),
+            units,
             replicas: Replicas {
                 leased: survey.tally.leased.into(),
                 valid: survey.tally.valid.into(),
@@ -285,7 +305,30 @@ impl Receipt {
             volunteers: volunteers.len() as u64,
             isas: isas.into_iter().cloned().collect(),
             written_at_ms: written_at.0,
+        };
+        receipt.with_layout()
+    }
+
+    /// The oldest layout that has all its fields, so that as many releases as possible verify it.
+    fn layout(&self) -> &'static str {
+        match (!self.reused.is_empty(), self.inputs.is_some()) {
+            _ if self.units.skipped > 0 || self.gaps_total > 0 => PIPELINE_DOCUMENT,
+            (true, true) => PIPELINE_DOCUMENT,
+            (true, false) => REUSE_DOCUMENT,
+            (false, true) => DEPENDENT_DOCUMENT,
+            (false, false) => DOCUMENT,
         }
+    }
+
+    fn with_layout(self) -> Self {
+        Self { document: self.layout().to_owned(), ..self }
+    }
+
+    /// Adds the first of the `total` optional inputs that units ran without.
+    #[must_use]
+    pub fn with_gaps(mut self, gaps: Vec<GapFacts>, total: u64) -> Self {
+        self.summary += &gaps::summary(&gaps, total);
+        Self { gaps, gaps_total: total, ..self }.with_layout()
     }
 
     /// Adds the jobs whose results were reused.
@@ -300,7 +343,7 @@ impl Receipt {
                               that audited them";
             self.assurance.assumptions.push(assumption.to_owned());
         }
-        Self { document: REUSE_DOCUMENT.to_owned(), reused, ..self }
+        Self { reused, ..self }.with_layout()
     }
 
     /// Signs and encodes the receipt.
@@ -311,10 +354,15 @@ impl Receipt {
         let context = match self.document.as_str() {
             REUSE_DOCUMENT => REUSE_SIGNATURE,
             DEPENDENT_DOCUMENT => DEPENDENT_SIGNATURE,
+            PIPELINE_DOCUMENT => PIPELINE_SIGNATURE,
             _ => RECEIPT_SIGNATURE,
         };
         sign(identity, context, self)
     }
+}
+
+fn is_zero(number: &u64) -> bool {
+    *number == 0
 }
 
 fn histogram(counts: &BTreeMap<u16, u32>) -> Vec<Share> {
@@ -367,6 +415,7 @@ impl From<&Survey> for Units {
             done: counts.done.into(),
             failed: counts.failed.into(),
             cancelled: counts.cancelled.into(),
+            skipped: counts.skipped.into(),
             reopened: survey.tally.reopened.into(),
         }
     }

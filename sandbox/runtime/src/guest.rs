@@ -5,7 +5,7 @@
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::limits::PATH_BYTES_MAX;
 use manyhands_core::base::path;
-use manyhands_core::job::manifest::profile::has_working_folder;
+use manyhands_core::job::manifest::profile::{PIPELINE, has_working_folder};
 use manyhands_core::job::manifest::{Draft, Manifest, UnitSpec, unit_seed};
 
 #[doc(hidden)]
@@ -37,7 +37,7 @@ pub fn seed(manifest: &Digest, index: u32) -> [u8; 32] {
 pub fn environment(draft: &Draft, unit: &UnitSpec) -> Option<GuestEnvironment> {
     has_working_folder(draft.app.profile).then(|| {
         let vars = unit.env.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-        GuestEnvironment { env: crate::environment(vars), outputs: draft.outputs.clone() }
+        GuestEnvironment { env: crate::environment(vars), outputs: unit.outputs.clone() }
     })
 }
 
@@ -62,7 +62,12 @@ pub fn reported_name<'a>(name: &'a str, manifest: &Manifest) -> Option<&'a str> 
     if name == "stdout" {
         return Some(name);
     }
-    name.strip_prefix("out/").filter(|path| manifest.keeps(path))
+    name.strip_prefix("out/").filter(|path| is_collected(manifest, path))
+}
+
+/// Patterns with placeholders differ between units, and the sandbox has already applied them.
+fn is_collected(manifest: &Manifest, path: &str) -> bool {
+    manifest.draft().app.profile >= PIPELINE || manifest.keeps(path)
 }
 
 /// Returns an error message if a collected output has a name that coordinators reject.
@@ -81,7 +86,7 @@ pub fn unreturnable_name<'a>(
 ) -> Option<String> {
     let has_stdout = names.clone().any(|name| name == "stdout");
     let files = names.filter_map(|name| name.strip_prefix("out/"));
-    files.filter(|name| manifest.keeps(name)).find_map(|name| {
+    files.filter(|name| is_collected(manifest, name)).find_map(|name| {
         let reason = if path::check(name).is_err() {
             format!("use at most {PATH_BYTES_MAX} bytes, and no `:`, `\\` or control character")
         } else if name == "stdout" && has_stdout {

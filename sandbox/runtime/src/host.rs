@@ -50,6 +50,7 @@ pub(crate) struct HostState {
     output_patterns: Option<Vec<String>>,
     pub(crate) stdin: Bytes,
     pub(crate) limits: Limits,
+    clock_start_ns: u64,
     // Changed by the guest, and saved in checkpoints.
     pub(crate) files: Files,
     pub(crate) descriptors: Descriptors,
@@ -89,6 +90,7 @@ impl HostState {
             hit_memory_limit: false,
             diagnostics: None,
             descriptors: Descriptors::new(),
+            clock_start_ns: clock_ns,
             clock_ns,
             random: Random::new(unit.seed),
             stdout: Vec::new(),
@@ -104,6 +106,11 @@ impl HostState {
     pub(crate) fn now_ns(&mut self) -> u64 {
         self.clock_ns = self.clock_ns.saturating_add(CLOCK_TICK_NS);
         self.clock_ns
+    }
+
+    /// Whether the guest has drawn no random bytes and read no clock, even before a checkpoint.
+    pub(crate) fn has_ignored_seed(&self) -> bool {
+        self.random.is_unused() && self.clock_ns == self.clock_start_ns
     }
 
     /// Appends to standard output, which counts toward the output limit.

@@ -110,4 +110,9 @@ pub struct Usage {
     /// The work count since the start of the unit. It is deterministic, and is compared between
     /// replicas. 0 if the guest never ran, or was killed.
     pub work: u64,
+    /// Whether the guest drew no random bytes and read no clock. File timestamps do not count.
+    pub ignored_seed: bool,
+    /// Whether the memory limit refused no allocation. False after a resume, as checkpoints do not
+    /// record that.
+    pub had_enough_memory: bool,
 }

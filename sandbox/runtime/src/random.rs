@@ -24,6 +24,10 @@ impl Random {
         self.position = self.position.wrapping_add(bytes.len() as u64);
     }
 
+    pub(crate) const fn is_unused(&self) -> bool {
+        self.position == 0
+    }
+
     pub(crate) fn encode<W: Write>(&self, encoder: &mut Encoder<W>) -> io::Result<()> {
         encoder.u64(self.position)
     }

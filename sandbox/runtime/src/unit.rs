@@ -6,9 +6,9 @@ use bytes::Bytes;
 use thiserror::Error;
 
 /// The maximum number of arguments.
-pub const ARGS_MAX: usize = 4096;
+pub const ARGS_MAX: usize = 1 << 16;
 /// The maximum total size of the arguments.
-pub const ARGS_BYTES_MAX: usize = 1 << 20;
+pub const ARGS_BYTES_MAX: usize = 1 << 23;
 /// The maximum number of input files.
 pub const INPUTS_MAX: usize = 20_000;
 /// The highest possible memory limit: the entire 32-bit address space.

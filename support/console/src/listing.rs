@@ -37,6 +37,9 @@ pub struct JobRow {
     pub deadline_ms: Option<u64>,
     /// Done units whose results were copied from another job.
     pub reused: u64,
+    /// For a workflow with its own number: the jobs of its stages, whose totals it has.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub stages: Vec<u64>,
 }
 
 /// Units of a job by state; they add up to `total`.
@@ -49,6 +52,7 @@ pub struct UnitsRow {
     pub done: u64,
     pub failed: u64,
     pub cancelled: u64,
+    pub skipped: u64,
 }
 
 /// A host, as the operator sees it.
@@ -156,6 +160,7 @@ impl From<v1::Job> for JobRow {
             priority: job.priority,
             deadline_ms: job.deadline_ms,
             reused: job.reused,
+            stages: job.stages.iter().filter(|_| job.is_header).map(|stage| stage.id).collect(),
         }
     }
 }
@@ -177,6 +182,7 @@ impl From<v1::UnitCounts> for UnitsRow {
             done: units.done,
             failed: units.failed,
             cancelled: units.cancelled,
+            skipped: units.skipped,
         }
     }
 }

@@ -408,6 +408,7 @@ fn texts() -> Result<(), Failure> {
 <workunit><file_ref><open_name>a&amp;b</open_name></file_ref></workunit>
 ";
     write("texts", "template", template.as_bytes())?;
+    write("texts", "table", b"a,b\r\n1,\"x,y\"\n")?;
     write("texts", "unit", b"3/17")?;
     write("texts", "replica", b"3/17/2")?;
     for (name, rule) in manyhands_core::worker::governor::defaults::DEFAULT_RULES {

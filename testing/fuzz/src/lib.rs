@@ -17,6 +17,7 @@ use manyhands_core::base::{quantity, text as saved};
 use manyhands_core::job::Counts;
 use manyhands_core::job::manifest::{AppVersion, Draft};
 use manyhands_core::job::requirement::Capabilities;
+use manyhands_core::job::stage;
 use manyhands_core::query::Subject;
 use manyhands_core::unit::replica::CheckpointRef;
 use manyhands_core::worker::governor::rule::Rule;
@@ -129,6 +130,11 @@ pub fn manifest(bytes: &[u8]) {
             drop(dependencies.path(input));
         }
     }
+    // The coordinator applies a plan to the manifests that it names.
+    let Some(plan) = manifest.plan().filter(|_| manifest.units_total() <= 100) else { return };
+    let producer = |digest| (digest, stage::Producer { manifest: &manifest, digest });
+    let axis = plan.fan_out.as_ref().and_then(|it| stage::example_axis(it, &manifest).ok());
+    drop(stage::expand(&manifest, again.1, axis, &plan.sources().map(producer).collect()));
 }
 
 /// Receipts, and lines of an exported ledger.
@@ -168,6 +174,11 @@ pub fn evidence(bytes: &[u8]) {
 /// Text that users type, paste or save in files.
 pub fn texts(bytes: &[u8]) {
     drop(saved::decode(bytes.to_vec()));
+    for columns in [Vec::new(), vec!["a".to_owned(), "b".to_owned()]] {
+        let rows = stage::read_items(bytes, &columns).unwrap_or_default();
+        assert!(rows.iter().all(|row| row.len() == columns.len().max(1)));
+        assert!(rows.iter().flatten().all(|cell| !cell.contains('\0')));
+    }
     let Ok(text) = std::str::from_utf8(bytes) else { return };
     if let Ok(size) = quantity::size(text) {
         assert_eq!(quantity::size(&format!("{size} B")), Ok(size));

@@ -32,6 +32,7 @@ pub mod liveness;
 pub mod message;
 pub mod model;
 pub mod network;
+pub mod pipeline;
 pub mod random;
 pub mod report;
 pub mod ring;

@@ -11,6 +11,7 @@ use std::ops::Range;
 use manyhands_core::store::StoreError;
 
 pub use self::generate::scenario;
+use crate::pipeline::{self, PipelineError};
 use crate::scenario::{Scenario, ScenarioError};
 use crate::world::{Failure, World};
 
@@ -35,13 +36,17 @@ pub enum Violation {
     /// Hosts that never reported a wrong result have an invalid verdict or were suspended.
     #[error("honest hosts that were penalised: {0}")]
     Penalised(usize),
+    /// The seed's pipeline did not end with the right results.
+    #[error("pipeline: {0}")]
+    Pipeline(#[from] PipelineError),
 }
 
-/// Generates the scenario for a seed and checks it.
+/// Generates the scenario and the pipeline for a seed, and checks them.
 ///
 /// # Errors
 /// If the run violates the property.
 pub fn check(seed: u64) -> Result<(), Violation> {
+    pipeline::check_liveness(seed)?;
     let scenario = Scenario::parse(&scenario(seed))?;
     let mut world = World::new(&scenario, seed)?;
     world.run_to_end()?;

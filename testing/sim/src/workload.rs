@@ -165,6 +165,7 @@ impl Workload {
             memory_bytes_peak: MEMORY_BYTES,
             work: scaled(Span(self.work(unit)), inflation).0,
             steps: STEPS,
+            ..Default::default()
         };
         let digest = digest(unit, variant);
         if variant == Variant::TRUTH && self.fails(unit) {
@@ -254,7 +255,14 @@ pub fn submission(index: usize, plan: &JobPlan) -> Result<Submit, ManifestError>
     let digest = manifest_digest(index as u64);
     let manifest = Manifest::new(draft)?;
     let (submitter, signature) = (SCIENTIST, Signature([0; 64]));
-    Ok(Submit { manifest, digest, submitter, signature, stored_bytes: 0 })
+    Ok(Submit {
+        manifest,
+        digest,
+        submitter,
+        signature,
+        stored_bytes: 0,
+        options: Default::default(),
+    })
 }
 
 /// The inputs that a job's units depend on. `previous` is the previous job's manifest digest.
@@ -264,13 +272,12 @@ fn dependencies(plan: &JobPlan, previous: Digest) -> Vec<Dependency> {
     let selection = Selection::Grid(grid);
     let stage = Origin::Stage { manifest: previous, selection, is_first_only: false };
     let origins = [
-        (plan.generations, Origin::Previous { first: None }, "state"),
+        (plan.generations, Origin::Previous { first: None, gathered: Vec::new() }, "state"),
         (plan.gathers, stage, "parts"),
     ];
     let used = origins.into_iter().filter(|(count, ..)| *count > 0);
     let output = || OUTPUT_NAME.to_owned();
-    used.map(|(_, origin, path)| Dependency { origin, output: output(), path: Some(path.into()) })
-        .collect()
+    used.map(|(_, origin, path)| Dependency::new(origin, output(), Some(path.into()))).collect()
 }
 
 fn job_index(job: JobId) -> usize {

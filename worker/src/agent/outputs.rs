@@ -60,6 +60,8 @@ pub(super) async fn report(
         memory_bytes_peak: run.usage.memory_bytes_peak,
         work: run.usage.work,
         steps: run.usage.steps,
+        ignored_seed: run.usage.ignored_seed,
+        had_enough_memory: run.usage.had_enough_memory,
     };
     let mut store = OutputStore { options, cache, blobs: Vec::new() };
     let outcome = match run.outcome {

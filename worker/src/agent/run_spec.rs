@@ -56,7 +56,9 @@ pub(super) fn build(
     if lease.replay.is_some() && draft.app.kind != Kind::Step {
         return Err(RunSpecError::Replay);
     }
-    let unit = job.manifest.unit(index).ok_or(FetchError::NoSuchUnit(index))?;
+    let paths: Vec<&str> =
+        inputs.dependent.iter().filter_map(|(path, _)| path.as_deref()).collect();
+    let unit = job.manifest.unit_reading(index, &paths).ok_or(FetchError::NoSuchUnit(index))?;
     let mut keys = Keys::new(&unit, keys)?;
     let files = inputs.files.iter().zip(&unit.inputs).enumerate();
     let files = files.map(|(number, ((path, pin), (_, artefact)))| InputFile {
@@ -64,7 +66,7 @@ pub(super) fn build(
         host_path: pin.path(),
         digest: pin.digest().0,
         key: keys.next_for(artefact),
-        is_common: draft.inputs.get(number).is_some_and(|input| input.source.is_fixed()),
+        is_common: unit.is_common.get(number) == Some(&true),
     });
     let mut files: Vec<InputFile> = files.collect();
     files.extend(inputs.stdin.iter().zip(&unit.stdin).map(|(pin, artefact)| InputFile {

@@ -212,6 +212,8 @@ pub(super) fn from_report(report: RunReport) -> v1::Note {
         memory_bytes_peak: report.usage.memory_bytes_peak,
         steps: report.usage.steps,
         work: report.usage.work,
+        ignored_seed: report.usage.ignored_seed,
+        had_enough_memory: report.usage.had_enough_memory,
         state_hash: state_hash.unwrap_or_default(),
         log: report.log.into_bytes().into(),
     }))
@@ -273,6 +275,8 @@ pub(super) fn to_report(ended: v1::Ended) -> Result<RunReport, WireError> {
         memory_bytes_peak: ended.memory_bytes_peak,
         steps: ended.steps,
         work: ended.work,
+        ignored_seed: ended.ignored_seed,
+        had_enough_memory: ended.had_enough_memory,
     };
     let log = String::from_utf8_lossy(&ended.log).into_owned();
     Ok(RunReport { outcome, usage, state_hash, log, left: Vec::new() })

@@ -90,7 +90,7 @@ impl NativeProgram {
         let scratch_error = |error: io::Error| {
             Failure::failed(format!("cannot use the scratch folder: {}", advice::file(&error)))
         };
-        let scratch = Scratch::new(unit, &job.draft().outputs).map_err(scratch_error)?;
+        let scratch = Scratch::new(unit, patterns(unit, job)).map_err(scratch_error)?;
         for (name, bytes) in uses_boinc.then(|| boinc::client_files(unit)).into_iter().flatten() {
             scratch.add_input(name, &bytes).map_err(scratch_error)?;
         }
@@ -104,7 +104,7 @@ impl NativeProgram {
         let cpu =
             children_cpu().zip(cpu_before).map(|(after, before)| after.saturating_sub(before));
         let outputs = match status {
-            Ok(_) => scratch.outputs(|name| job.keeps(name), unit.limits.output_bytes),
+            Ok(_) => scratch.outputs(|name| keeps(unit, job, name), unit.limits.output_bytes),
             Err(_) => Ok(None),
         };
         let outputs = outputs.map_err(scratch_error)?;
@@ -127,7 +127,7 @@ impl NativeProgram {
     }
 
     fn command(&self, unit: &Unit, job: &Manifest, scratch: &Scratch) -> io::Result<Command> {
-        let map = |text: &str| scratch.map(text, |path| job.keeps(path));
+        let map = |text: &str| scratch.map(text, |path| keeps(unit, job, path));
         let mut command = Command::new(&self.path);
         command.args(unit.args.iter().skip(1).map(|argument| map(argument)));
         // The sandbox has one CPU.
@@ -233,6 +233,15 @@ impl Drop for Process {
     fn drop(&mut self) {
         self.kill();
     }
+}
+
+/// The patterns of a unit's outputs, with their placeholders filled.
+fn patterns<'a>(unit: &'a Unit, job: &'a Manifest) -> &'a [String] {
+    unit.furniture.as_ref().map_or(&job.draft().outputs, |environment| &environment.outputs)
+}
+
+fn keeps(unit: &Unit, job: &Manifest, path: &str) -> bool {
+    patterns(unit, job).iter().any(|pattern| job.pattern_matches(pattern, path))
 }
 
 /// Reads once from `stderr`, keeps the last `bytes_max` in `log`, and closes `stderr` at its end.

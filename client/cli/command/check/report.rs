@@ -186,11 +186,10 @@ pub(super) fn row(
     };
     let printed = stdout_excerpt(outputs);
     let outputs: Vec<OutputRow> = outputs.iter().map(output_row).collect();
-    let is_written = |pattern: &String| {
-        outputs.iter().any(|output| job_file.manifest.pattern_matches(pattern, &output.name))
-    };
-    let mut not_written = draft.outputs.clone();
-    not_written.retain(|name| message.is_none() && !is_written(name));
+    let names: Vec<&str> = outputs.iter().map(|output| output.name.as_str()).collect();
+    let unwritten =
+        job_file.manifest.unwritten(unit, &names, &[]).into_iter().filter(|_| message.is_none());
+    let not_written = unwritten.map(|(entry, _)| entry.to_owned()).collect();
     let step = runs.report.step_mean;
     let module = original.unwrap_or(&job_file.module.bytes);
     CheckRow {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use manyhands_console::failure::Failure;
 use manyhands_core::job::manifest::Manifest;
+use manyhands_worker::guest;
 use manyhands_worker::sandbox::{AppErrorKind, Content, Outcome, RunReport};
 use serde::Serialize;
 
@@ -101,7 +102,7 @@ pub(super) fn outputs(run: &RunReport) -> Outputs {
 /// lists, and standard output even if it is empty.
 pub(super) fn job_outputs(run: &RunReport, job: &Manifest) -> Outputs {
     let mut files = outputs(run);
-    files.retain(|name, _| name == STDOUT || job.keeps(output_name(name)));
+    files.retain(|name, _| guest::reported_name(name, job).is_some());
     if matches!(run.outcome, Outcome::Success(_)) {
         files.entry(STDOUT.to_owned()).or_default();
     }

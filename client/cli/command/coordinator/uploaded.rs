@@ -6,7 +6,7 @@ use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
 
-use manyhands::job_file::{FileCache, Stage, WorkflowFile};
+use manyhands::job_file::{FileCache, Stage, Workflow, WorkflowFile};
 use manyhands::upload::{Content, LocalBlob};
 use manyhands_coordinator::blobs::Blobs;
 use manyhands_coordinator::{UploadedJob, UploadedStage};
@@ -17,24 +17,28 @@ const BUFFER_BYTES: usize = 256 << 10;
 
 /// See [`manyhands_coordinator::JobReader`].
 pub(super) fn read(path: &Path, secret: JobSecret, blobs: &Blobs) -> Result<UploadedJob, String> {
-    let describe =
-        |file: WorkflowFile| file.describe(secret, &FileCache::new(None), &BTreeMap::new());
-    let workflow =
-        WorkflowFile::read_uploaded(path).and_then(describe).map_err(|error| error.to_string())?;
-    let is_plain_job = workflow.is_plain_job();
+    let file = WorkflowFile::read_uploaded(path).map_err(|error| error.to_string())?;
+    let workflow = file.describe(secret, &FileCache::new(None), &BTreeMap::new());
+    let Workflow { name, stages: described } = workflow.map_err(|error| error.to_string())?;
     let (mut stages, mut warnings, mut without_browsers) = (Vec::new(), Vec::new(), Vec::new());
-    for Stage { job, temporary, .. } in workflow.stages {
+    for (Stage { job, temporary, .. }, optional) in
+        described.into_iter().zip(file.optional_outputs())
+    {
         for blob in &job.blobs {
             store_blob(blobs, blob).map_err(|error| error.to_string())?;
         }
         without_browsers.extend((!job.manifest.allows_browsers()).then_some(job.digest));
         warnings.extend(job.doubts); // likely mistakes in the job file
-        stages.push(UploadedStage { manifest: job.digest, secret: job.secret, temporary });
+        stages.push(UploadedStage {
+            manifest: job.digest,
+            secret: job.secret,
+            temporary,
+            optional,
+        });
     }
     let (manifest, secret) =
         stages.last().map(|it| (it.manifest, it.secret)).ok_or("the job file defines no job")?;
-    stages.retain(|_| !is_plain_job);
-    Ok(UploadedJob { manifest, secret, doubts: warnings, stages, without_browsers })
+    Ok(UploadedJob { manifest, secret, doubts: warnings, name, stages, without_browsers })
 }
 
 fn store_blob(blobs: &Blobs, blob: &LocalBlob) -> Result<(), Box<dyn Error>> {

@@ -3,15 +3,20 @@
 use manyhands::job_file::JobFile;
 use manyhands::session::Session;
 use manyhands::submission;
+use manyhands::upload::Uploaded;
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::{Terminal, plain};
+use manyhands_core::base::size::Size;
 use manyhands_core::job::policy::Policy;
 use manyhands_core::trust::{Confidence, Plan};
 use manyhands_proto::identity::Identity;
+use manyhands_proto::v1;
 use serde::Serialize;
 
+use crate::context::Context;
 use crate::cost::{Cost, timings};
 use crate::failure;
+use crate::plural::counted;
 
 /// A submitted job.
 #[derive(Clone, Debug, Serialize)]
@@ -21,6 +26,7 @@ pub(crate) struct Submitted {
     /// Whether the same manifest was submitted before.
     pub(crate) existed: bool,
     pub(crate) name: String,
+    /// 0 for a stage whose units depend on results.
     pub(crate) units: u32,
     /// The number of results that must agree. `None` if the job has a confidence instead.
     pub(crate) quorum: Option<u8>,
@@ -35,13 +41,37 @@ pub(crate) struct Submitted {
     pub(crate) uploaded_bytes: u64,
     /// The reason why the job cannot finish yet, if any.
     pub(crate) cannot_end: Option<String>,
-    /// With `--reuse`: the units that have a result from an earlier job.
+    /// The units that have a result from an earlier job. `None` without any, or `--reuse`.
     pub(crate) reused: Option<u64>,
 }
 
 impl Submitted {
+    pub(super) fn new(job_file: &JobFile, reply: &v1::SubmitReply, uploaded: Uploaded) -> Self {
+        let (draft, manifest) = (job_file.manifest.draft(), &job_file.manifest);
+        let units = if manifest.plan().is_some() { 0 } else { manifest.units_total() };
+        let (confidence, quorum) = (draft.policy.confidence, draft.policy.quorum);
+        Self {
+            job: reply.job,
+            existed: reply.existed,
+            name: draft.name.clone(),
+            units,
+            quorum: confidence.is_none().then_some(quorum),
+            confidence: confidence.map(|it| it.to_string()),
+            plan: confidence.map(|it| plan(&it, units)),
+            cost: Cost::new(&draft.policy, manifest.units_total(), timings::get(manifest)),
+            manifest: job_file.digest.to_string(),
+            uploaded_blobs: uploaded.blobs,
+            uploaded_bytes: uploaded.size_bytes,
+            cannot_end: Some(plain(&reply.cannot_end)).filter(|it| !it.is_empty()),
+            reused: None,
+        }
+    }
+
     /// Prints the expected cost, with `indent` before each line.
     pub(super) fn print_cost(&self, terminal: Terminal, indent: &str) {
+        if self.reused.unwrap_or(0) >= self.units.into() {
+            return;
+        }
         let summary = self.cost.summary();
         let summary = summary.as_deref().unwrap_or("unknown; `manyhands check` measures it");
         terminal.note(&format!("{indent}cost: {summary}"));
@@ -59,35 +89,32 @@ impl Submitted {
     }
 }
 
-/// Uploads the missing blobs and submits the job.
+/// Uploads the missing blobs and submits the job, without reuse.
 pub(crate) async fn submit(
     session: &Session,
     identity: &Identity,
     job_file: JobFile,
-    source: Option<u64>,
 ) -> Result<Submitted, Failure> {
-    let (draft, digest) = (job_file.manifest.draft(), job_file.digest);
-    let (name, units) = (draft.name.clone(), job_file.manifest.units_total());
-    let (confidence, quorum) = (draft.policy.confidence, draft.policy.quorum);
-    let cost = Cost::new(&draft.policy, units, timings::get(&job_file.manifest));
-    let (reply, uploaded) = submission::submit_reusing(session, identity, job_file, source)
-        .await
-        .map_err(failure::submit)?;
-    Ok(Submitted {
-        job: reply.job,
-        existed: reply.existed,
-        name,
-        units,
-        quorum: confidence.is_none().then_some(quorum),
-        confidence: confidence.map(|it| it.to_string()),
-        plan: confidence.map(|it| plan(&it, units)),
-        cost,
-        manifest: digest.to_string(),
-        uploaded_blobs: uploaded.blobs,
-        uploaded_bytes: uploaded.size_bytes,
-        cannot_end: Some(plain(&reply.cannot_end)).filter(|it| !it.is_empty()),
-        reused: None,
-    })
+    let submitting = submission::submit(session, identity, job_file.clone());
+    let (reply, uploaded) = submitting.await.map_err(failure::submit)?;
+    Ok(Submitted::new(&job_file, &reply, uploaded))
+}
+
+/// Prints what a plain job is.
+pub(super) fn print(context: &Context, submitted: &Submitted) -> Result<(), Failure> {
+    let (Submitted { job, name, .. }, terminal) = (submitted, context.terminal);
+    let (units, verification) = (counted(submitted.units, "unit"), submitted.verification());
+    if submitted.existed {
+        terminal.line(&format!("this job already exists: job {job}, {name}"))?;
+    } else {
+        terminal.line(&format!("submitted job {job}: {name}, {units}, {verification}"))?;
+        submitted.plan.iter().try_for_each(|plan| terminal.line(plan))?;
+        submitted.print_cost(terminal, "");
+        let (blobs, bytes) =
+            (counted(submitted.uploaded_blobs, "blob"), Size(submitted.uploaded_bytes));
+        terminal.note(&format!("uploaded {blobs}, {bytes}"));
+    }
+    submitted.reused.map_or(Ok(()), |reused| terminal.line(&format!("reused {reused} of {units}")))
 }
 
 /// Describes the audits that a confidence requires. The cost is estimated for the smallest

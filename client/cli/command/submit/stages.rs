@@ -1,18 +1,20 @@
-//! Submits a workflow: each stage as a job, and then the jobs as one workflow.
+//! Describes a submitted workflow.
 
 use manyhands::job_file::Workflow;
-use manyhands::session::Session;
+use manyhands::submission::Options;
+use manyhands::upload::Uploaded;
+use manyhands::workflow;
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::plain;
 use manyhands_core::base::plural::units;
-use manyhands_proto::identity::Identity;
 use manyhands_proto::v1;
-use manyhands_proto::v1::define_workflow_request::Stage;
 use serde::Serialize;
-use tonic::Code;
 
-use super::{Submitted, submit};
+use super::job::Submitted;
 use crate::context::Context;
+
+/// Describes a stage that gets its units, and the job that has them, later.
+const DEFERRED: &str = "units depend on results";
 
 /// A submitted workflow.
 #[derive(Debug, Serialize)]
@@ -23,14 +25,16 @@ pub(super) struct SubmittedWorkflow {
     existed: bool,
     name: String,
     units: u64,
-    stages: Vec<SubmittedStage>,
+    pub(super) stages: Vec<SubmittedStage>,
+    /// The earlier versions that were running, and that `--replace` has cancelled.
+    running: Vec<u64>,
 }
 
 #[derive(Debug, Serialize)]
-struct SubmittedStage {
+pub(super) struct SubmittedStage {
     stage: String,
     #[serde(flatten)]
-    job: Submitted,
+    pub(super) job: Submitted,
     /// Whether this submission resumed the stage after a cancellation.
     resumed: bool,
     /// The number of units that have failed so far.
@@ -38,84 +42,85 @@ struct SubmittedStage {
     /// Outputs in `temporary` that are retained, because an earlier version of the workflow needs
     /// them.
     kept: Vec<String>,
+    #[serde(skip)]
+    pub(super) is_held: bool,
+    #[serde(skip)]
+    has_temporary: bool,
 }
 
-pub(super) async fn submit_all(
-    session: &Session,
-    identity: &Identity,
-    workflow: Workflow,
-) -> Result<SubmittedWorkflow, Failure> {
-    let (mut stages, mut entries) = (Vec::<SubmittedStage>::new(), Vec::new());
-    for stage in workflow.stages {
-        let mut result = submit(session, identity, stage.job, None).await;
-        if !stages.is_empty() {
-            let jobs = Vec::from_iter(stages.iter().map(|it| it.job.job.to_string())).join(", ");
-            let hint = format!(
-                "the stages before `{}` are running (job {jobs}); submit again to add the rest",
-                stage.name
-            );
-            result = result.map_err(|failure| failure.hint(hint));
+impl SubmittedWorkflow {
+    /// `state` is that of the job or workflow after the submission.
+    pub(super) fn new(
+        file: &Workflow,
+        (reply, uploads): (&v1::SubmitPlanReply, &[Uploaded]),
+        state: &v1::Job,
+        options: &Options,
+    ) -> Self {
+        let mut stages = Vec::new();
+        for ((stage, reply), uploaded) in file.stages.iter().zip(&reply.stages).zip(uploads) {
+            let mut job =
+                Submitted::new(&stage.job, &reply.submitted.clone().unwrap_or_default(), *uploaded);
+            let state = workflow::stages(state).find(|it| it.id == job.job).cloned();
+            let is_lost = |name: &&String| {
+                job.existed && state.as_ref().is_some_and(|it| !it.temporary.contains(name))
+            };
+            let kept = stage.temporary.iter().filter(is_lost).cloned().collect();
+            let v1::Job { reused, units, held: is_held, .. } = state.unwrap_or_default();
+            job.reused = (options.reuse.is_some() || reused > 0 && !job.existed).then_some(reused);
+            let (resumed, failed) = (reply.resumed, units.unwrap_or_default().failed);
+            let failed = if resumed || !job.existed { 0 } else { failed };
+            let (stage, has_temporary) = (stage.name.clone(), !stage.temporary.is_empty());
+            stages.push(SubmittedStage {
+                stage,
+                job,
+                resumed,
+                failed,
+                kept,
+                is_held,
+                has_temporary,
+            });
         }
-        let job = result?;
-        let (resumed, failed) =
-            if job.existed { resume(session, job.job).await? } else { (false, 0) };
-        let kept = if job.existed { stage.temporary.clone() } else { Vec::new() };
-        entries.push(Stage { job: job.job, temporary: stage.temporary });
-        stages.push(SubmittedStage { stage: stage.name, job, resumed, failed, kept });
+        Self {
+            job: reply.job,
+            existed: reply.existed,
+            name: file.name.clone(),
+            units: stages.iter().map(|stage| u64::from(stage.job.units)).sum(),
+            stages,
+            running: reply.running.clone(),
+        }
     }
-    let reply = session.jobs().define_workflow(v1::DefineWorkflowRequest { stages: entries }).await;
-    let reply = reply.map_err(|status| match status.code() {
-        Code::Unimplemented => Failure::failed(
-            "the coordinator is too old for workflows, so the stages run as separate jobs",
-        )
-        .hint("ask its operator to update it"),
-        _ => status.into(),
-    })?;
-    for stage in stages.iter_mut().filter(|stage| !stage.kept.is_empty()) {
-        let state = session.jobs().get(v1::GetJobRequest { job: stage.job.job }).await?;
-        stage.kept.retain(|name| !state.get_ref().temporary.contains(name));
-    }
-    Ok(SubmittedWorkflow {
-        job: reply.into_inner().job,
-        existed: stages.iter().all(|stage| stage.job.existed),
-        name: workflow.name,
-        units: stages.iter().map(|stage| u64::from(stage.job.units)).sum(),
-        stages,
-    })
-}
-
-/// Resumes an unchanged stage if it was cancelled. Returns whether it was resumed, and the number
-/// of its failed units.
-async fn resume(session: &Session, job: u64) -> Result<(bool, u64), Failure> {
-    let state = session.jobs().get(v1::GetJobRequest { job }).await?.into_inner();
-    if !matches!(state.state(), v1::JobState::Cancelling | v1::JobState::Cancelled) {
-        return Ok((false, state.units.unwrap_or_default().failed));
-    }
-    session.jobs().retry(v1::RetryRequest { job, raised: None, is_stage_only: true }).await?;
-    Ok((true, 0))
 }
 
 pub(super) fn print(context: &Context, workflow: &SubmittedWorkflow) -> Result<(), Failure> {
     let SubmittedWorkflow { job, name, stages, .. } = workflow;
     let terminal = context.terminal;
     let summary = match stages.as_slice() {
+        [only] if only.job.units == 0 => format!("{DEFERRED}, {}", only.job.verification()),
         [only] => format!("{}, {}", units(only.job.units), only.job.verification()),
+        _ if stages.iter().any(|stage| stage.job.units == 0) => format!("{} stages", stages.len()),
         _ => format!("{} stages, {} units", stages.len(), workflow.units),
     };
     match workflow.existed {
         true => terminal.line(&format!("this job already exists: job {job}, {name}"))?,
         false => terminal.line(&format!("submitted job {job}: {name}, {summary}"))?,
     }
-    for SubmittedStage { stage, job, resumed, failed, kept } in stages {
-        let history = match (job.existed, resumed) {
-            (true, true) => "; resumed after cancellation",
-            (true, false) => "; unchanged, not recomputed",
-            (false, _) => "",
+    for SubmittedStage { stage, job, resumed, failed, kept, has_temporary, .. } in stages {
+        let history = match (job.existed, resumed, job.reused) {
+            (true, true, _) => "; resumed after cancellation".to_owned(),
+            (true, false, _) if *has_temporary && !workflow.existed => {
+                "; unchanged, not recomputed unless a removed output is needed".to_owned()
+            }
+            (true, false, _) => "; unchanged, not recomputed".to_owned(),
+            (false, _, Some(reused)) => format!("; {reused} reused"),
+            (false, _, None) => String::new(),
         };
-        if stages.len() > 1 || *resumed {
+        if stages.len() > 1 || *resumed || job.reused.is_some() {
             let label = if stage.is_empty() { String::new() } else { format!("{stage}: ") };
-            let (id, units, verification) = (job.job, units(job.units), job.verification());
-            terminal.line(&format!("  {label}job {id}, {units}, {verification}{history}"))?;
+            let size = match job.units {
+                0 => DEFERRED.to_owned(),
+                count => format!("job {}, {}", job.job, units(count)),
+            };
+            terminal.line(&format!("  {label}{size}, {}{history}", job.verification()))?;
         }
         if !job.existed {
             job.print_cost(terminal, if stages.len() > 1 { "    " } else { "" });
@@ -134,9 +139,6 @@ pub(super) fn print(context: &Context, workflow: &SubmittedWorkflow) -> Result<(
                 job.job, workflow.job
             ));
         }
-    }
-    if let Some(reason) = stages.iter().find_map(|stage| stage.job.cannot_end.as_deref()) {
-        terminal.note(&format!("warning: the job cannot finish yet: {}", plain(reason)));
     }
     Ok(())
 }

@@ -7,7 +7,7 @@ use manyhands::job_file::{FileCache, SourceJob, WorkflowFile};
 use manyhands::provenance::{Provenance, Verified, VerifiedStage};
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::plain;
-use manyhands_core::job::manifest::Manifest;
+use manyhands_core::job::manifest::{Manifest, Role};
 use manyhands_core::job::private::JobSecret;
 use manyhands_proto::identity::PublicKey;
 
@@ -48,7 +48,14 @@ pub(super) async fn verify(
     let mut assumptions = Vec::new();
     for stage in &verified.stages {
         assumptions.extend_from_slice(&stage.receipt.assurance.assumptions);
-        if let Some((dir, folder)) = arguments.outputs.zip(stage.folder.as_ref()) {
+        if let Role::Expansion(_) = stage.manifest.role() {
+            let job = stage.receipt.job.id;
+            assumptions.push(format!(
+                "the coordinator derived the units of job {job} correctly from earlier results"
+            ));
+        }
+        let folder = stage.folder.as_ref().filter(|_| stage.manifest.plan().is_none());
+        if let Some((dir, folder)) = arguments.outputs.zip(folder) {
             let dir = if folder.is_empty() { dir.to_owned() } else { dir.join(folder) };
             details.push(check_outputs(&stage.receipt, &dir, stage.intermediate.clone()).await?);
         }
@@ -67,6 +74,7 @@ fn describe(stage: &VerifiedStage) -> Vec<String> {
         format!("  {}", stage.receipt.assurance.claim),
         format!("  program {}", stage.manifest.draft().app.module),
     ];
+    lines.extend(stage.receipt.gaps.iter().take(FILES_SHOWN).map(|gap| format!("  {gap}")));
     let files = stage.manifest.files().take(FILES_SHOWN);
     lines.extend(files.map(|file| format!("  input   {} {}", file.digest, file.name)));
     let more = stage.manifest.files().count().saturating_sub(FILES_SHOWN);
@@ -79,13 +87,24 @@ fn check_inputs(context: &Context, verified: &Verified, path: &Path) -> Result<(
     let source = |it: &VerifiedStage| {
         (it.receipt.job.id, SourceJob { manifest: it.manifest.clone(), digest: it.digest })
     };
-    let sources: BTreeMap<u64, SourceJob> = verified.stages.iter().map(source).collect();
+    let jobs: BTreeMap<u64, SourceJob> = verified.stages.iter().map(source).collect();
+    let file = WorkflowFile::read(path).map_err(Failure::bad_input)?;
+    // A workflow's own number follows that of its last stage.
+    let find = |number| {
+        let job = jobs.range(..=number).next_back()?.1;
+        let digest = if let Role::Expansion(of) = job.manifest.role() { *of } else { job.digest };
+        Some((number, jobs.values().find(|it| it.digest == digest)?.clone()))
+    };
+    let sources = file.jobs_read().into_iter().filter_map(find).collect();
     let secret = context.job_secret().unwrap_or(JobSecret([0; 32]));
-    let describe = |file: WorkflowFile| file.describe(secret, &FileCache::new(None), &sources);
-    let workflow = WorkflowFile::read(path).and_then(describe).map_err(Failure::bad_input)?;
+    let workflow =
+        file.describe(secret, &FileCache::new(None), &sources).map_err(Failure::bad_input)?;
     let mut stages = verified.stages.iter().filter(|stage| stage.folder.is_some());
-    let is_unmatched =
-        |stage: &&VerifiedStage| workflow.stages.iter().all(|it| it.job.digest != stage.digest);
+    let is_unmatched = |stage: &&VerifiedStage| {
+        let submitted =
+            if let Role::Expansion(of) = stage.manifest.role() { *of } else { stage.digest };
+        workflow.stages.iter().all(|it| it.job.digest != submitted)
+    };
     let Some(stage) = stages.find(is_unmatched) else { return Ok(()) };
     let job = &stage.receipt.job;
     let mut local = workflow.stages.iter().map(|it| &it.job.manifest);

@@ -6,7 +6,8 @@ use manyhands_core::job::manifest::ManifestError;
 use manyhands_proto::convert::{Fault, WireError};
 
 /// Parser messages that name Rust types, each with a replacement that shows the expected TOML.
-const TOML_REPLACEMENTS: [(&str, &str); 12] = [
+const TOML_REPLACEMENTS: [(&str, &str); 13] = [
+    ("struct Stop", "`stop = { output = \"hit.txt\" }` or `stop = { failures = 10 }`"),
     ("struct RawJob", "a `[[stage]]` table with keys such as `name` and `args`"),
     ("struct Limits", "a `[limits]` table with keys such as `cpu = \"1 h\"`"),
     ("struct Quorum", "a `[quorum]` table with keys such as `size = 2`"),

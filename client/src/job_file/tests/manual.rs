@@ -7,12 +7,13 @@ use super::super::raw::RawJob;
 const MANUAL: &str = include_str!("../../../../docs/job-file.md");
 
 /// For each TOML table: the prefix of its keys in the manual, and a sample with an unknown key.
-const TABLES: [(&str, &str); 7] = [
+const TABLES: [(&str, &str); 8] = [
     ("", "zzz = 1"),
     ("axis.", "[[axis]]\nzzz = 1"),
     ("range.", "[[axis]]\nname = \"n\"\nrange = { zzz = 1 }"),
     ("input.", "[[input]]\nzzz = 1"),
     ("stdin.", "stdin = { zzz = 1 }"),
+    ("stop.", "[stop]\nzzz = 1"),
     ("quorum.", "[quorum]\nzzz = 1"),
     ("limits.", "[limits]\nzzz = 1"),
 ];

@@ -25,6 +25,8 @@ pub(super) fn split(
         ("args", file.args.first().map(Spanned::span)),
         ("outputs", file.outputs.first().map(Spanned::span)),
         ("temporary", file.temporary.first().map(Spanned::span)),
+        ("optional", file.optional.first().map(Spanned::span)),
+        ("stop", file.stop.as_ref().map(Spanned::span)),
         ("stdin", file.stdin.as_ref().map(Spanned::span)),
         ("axis", file.axis.first().map(Spanned::span)),
         ("input", file.dependent_inputs().first().map(|(input, _)| input.span())),
@@ -107,6 +109,7 @@ fn sort_by_dependency(
             Ok((number, name))
         };
         let sources = stage.origins().into_iter().filter_map(|input| input.stage);
+        let sources = sources.chain(stage.fan_outs().filter_map(|it| it.get_ref().stage.clone()));
         reads.push(sources.map(find).collect::<Result<_, _>>()?);
     }
     let mut order: Vec<usize> = Vec::new();

@@ -127,7 +127,7 @@ impl Chaos {
         let (grid, serial) = (&self.cluster.grid, self.jobs.len());
         let workload = Workload::ALL[serial % Workload::ALL.len()];
         let file = workload.job_file(grid, serial, WORKERS.len()).display().to_string();
-        let job = grid.eventually(&["submit", &file, "--json"]);
+        let job = grid.eventually(&["submit", &file, "--fresh", "--json"]);
         let job = serde_json::from_str::<Value>(&job).unwrap()["job"].as_u64().unwrap();
         self.jobs.push((JobNumber(job), workload));
         JobNumber(job)
@@ -140,7 +140,8 @@ impl Chaos {
             let jobs: Vec<Value> =
                 serde_json::from_str(&grid.eventually(&["jobs", "--json"])).unwrap();
             let count = |job: &Value, name| job["units"][name].as_u64().unwrap();
-            jobs.iter().map(|job| count(job, "total") - count(job, "done")).sum()
+            let ended = |job| count(job, "done") + count(job, "skipped");
+            jobs.iter().map(|job| count(job, "total") - ended(job)).sum()
         };
         while let before @ 1.. = remaining(&self.cluster.grid) {
             self.cluster.grid.wait_until(|grid| remaining(grid) < before);

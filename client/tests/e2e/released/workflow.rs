@@ -7,9 +7,6 @@ use std::path::{Path, PathBuf};
 use super::{open, progress, releases, servers};
 use crate::grid::{Grid, JobNumber, files, write_files};
 
-/// The number of the workflow's last stage.
-const JOB: JobNumber = JobNumber(2);
-
 /// The least progress of the checkpoint.
 const CHECKPOINT_PPM: u64 = 400_000;
 
@@ -37,7 +34,10 @@ fn folders() -> Vec<PathBuf> {
 
 fn finish(mut grid: Grid, folder: &Path) {
     assert_eq!(grid.job(JobNumber(1))["units"]["done"], 1);
-    assert_eq!(grid.submit(&grid.path("workflow.toml")).0, JOB.0, "the job file changed meaning");
+    let jobs = grid.json(&["jobs", "--json"]);
+    let job = grid.submit(&grid.path("workflow.toml"));
+    let newest = jobs.as_array().unwrap().iter().filter_map(|it| it["id"].as_u64()).max();
+    assert_eq!(Some(job.0), newest, "the job file changed meaning");
     grid.stop_coordinator();
     grid.restart_worker("ada").wait_for(|line| line.starts_with("waiting for the coordinator"));
     grid.wait_until(|grid| {
@@ -48,7 +48,9 @@ fn finish(mut grid: Grid, folder: &Path) {
     });
     grid.start_coordinator();
     let expected = files(&folder.join("undisturbed"));
-    assert!(grid.finish(JOB) == expected, "the results differ from an undisturbed run's");
+    let mut found = grid.finish(job);
+    found.retain(|name, _| expected.contains_key(name) || !name.ends_with("/.manyhands-workflow"));
+    assert!(found == expected, "the results differ from an undisturbed run's");
     let receipt = grid.receipt(JobNumber(1));
     assert_eq!(grid.paid(JobNumber(1)), 2, "{receipt}");
 }
@@ -68,11 +70,13 @@ pub(super) fn write() -> Grid {
             "ada",
             "lan = false\ndrain_grace = \"3 s\"\n[peers]\nmode = \"off\"",
         );
-        assert_eq!(grid.submit(&grid.path("workflow.toml")).0, JOB.0);
-        grid
+        let job = grid.submit(&grid.path("workflow.toml"));
+        (grid, job)
     };
-    let undisturbed = start().finish(JOB);
-    let mut grid = start();
+    let (grid, job) = start();
+    let undisturbed = grid.finish(job);
+    drop(grid);
+    let (mut grid, _) = start();
     write_files(&grid.path("undisturbed"), &undisturbed);
     grid.wait_until(|grid| grid.status("ada")["slots"][0]["work"]["replica"] == "1/1.0");
     grid.terminate_coordinator();

@@ -45,8 +45,9 @@ fn extended_sweep_equals_a_full_run_and_outlives_its_source() {
     assert_eq!(clocks.len(), 8, "every unit has its own clock, replicates too");
 
     let full = dice(&grid, "seed = 0\npriority = 9\nlimits = { cpu = '1 h' }", wider);
-    assert!(stderr(&grid.run(&["submit", &full])).contains("`--reuse 2`"));
+    grid.ok(&["submit", &full, "--fresh"]);
     assert!(grid.finish(JobNumber(3)) == extended);
+    assert_eq!(grid.paid(JobNumber(3)), 16);
     grid.ok(&["check", &full, "--set", "b=2", "--keep", &grid.text("checked")]);
     assert!(fs::read(grid.path("checked/stdout")).unwrap() == extended["1-stdout"]);
 }

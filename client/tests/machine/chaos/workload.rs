@@ -16,15 +16,74 @@ pub(super) enum Workload {
     Confidence,
     /// Generations that pass blobs on, and a stage that reads the last one.
     Workflow,
+    /// Three fan-outs, a population that converges, and a search that stops at its hit.
+    Pipeline,
 }
 
+/// The stages of [`Workload::Pipeline`].
+const PIPELINE: &str = r#"
+module = "script.wasm"
+
+[[stage]]
+name = "plan"
+args = ["print", "a", "print", "b"]
+
+[[stage]]
+name = "split"
+args = ["write", "part-1", "{sample}", "write", "part-2", "{sample}{sample}"]
+outputs = ["part-*"]
+temporary = ["part-*"]
+axis = [{ name = "sample", stage = "plan", lines = "stdout" }]
+
+[[stage]]
+name = "work"
+args = ["cat", "piece"]
+axis = [{ name = "piece", stage = "split", files = "part-*" }]
+input = [{ axis = "piece", path = "piece" }]
+
+[[stage]]
+name = "evolve"
+args = [
+    "write", "state", "{g}", "only", "{g}", "3", "write", "done", "-", "list", "{input:previous}",
+]
+outputs = ["state", "done"]
+stop.output = "done"
+axis = [{ name = "g", range = { start = 1, end = 20 } }, { name = "r", values = [1, 2] }]
+input = [{ previous = "g", output = "state", gather = true }]
+
+[[stage]]
+name = "target"
+args = ["print", "7"]
+
+[[stage]]
+name = "search"
+args = ["only", "{n}", "{wanted}", "print", "hit {n}"]
+stop.output = "stdout"
+axis = [
+    { name = "wanted", stage = "target", lines = "stdout" },
+    { name = "n", range = { start = 1, end = 9 } },
+]
+
+[[stage]]
+name = "report"
+args = ["list", "{input:work}", "{input:evolve}", "{input:search}"]
+input = [
+    { stage = "work", gather = true },
+    { stage = "evolve", output = "state", gather = true, at.g = "last" },
+    { stage = "search", gather = true },
+]
+"#;
+
 impl Workload {
-    pub(super) const ALL: [Self; 4] = [Self::Workflow, Self::Steps, Self::Files, Self::Confidence];
+    pub(super) const ALL: [Self; 5] =
+        [Self::Pipeline, Self::Workflow, Self::Steps, Self::Files, Self::Confidence];
 
     /// Writes the program and the inputs that the job files name.
     pub(super) fn prepare(grid: &Grid) {
         let module = wat::parse_str(include_str!("../../e2e/copy.wat")).unwrap();
         fs::write(grid.path("copy.wasm"), module).unwrap();
+        let module = wat::parse_str(include_str!("../../e2e/script.wat")).unwrap();
+        fs::write(grid.path("script.wasm"), module).unwrap();
         for number in 1..=6_usize {
             let text = format!("line of input {number}\n").repeat(1_500 * number);
             fs::write(grid.path(&format!("{number}.input")), text).unwrap();
@@ -49,6 +108,7 @@ impl Workload {
                 "{mersenne}confidence = '1e-2 against 20 % lying'\n\
                  axis = [{{ name = 'p', range = {{ start = 4401, end = 4439, step = 2 }} }}]"
             ),
+            Self::Pipeline => format!("{quorum}{PIPELINE}"),
             Self::Workflow => format!(
                 "module = 'copy.wasm'\n{quorum}\
                  [[stage]]\nname = 'run'\nstdin = {{ previous = 'step', first.axis = 'file' }}\n\

@@ -3,5 +3,6 @@
 mod access;
 pub(crate) mod actions;
 pub(crate) mod archive;
+mod graph;
 pub(crate) mod page;
 pub(crate) mod results;

@@ -2,6 +2,7 @@
 
 use manyhands_core::base::id::JobId;
 use manyhands_core::job::{Job, JobState};
+use manyhands_core::query;
 use manyhands_core::store::Store as _;
 use maud::{Markup, html};
 use tonic::Status;
@@ -31,8 +32,10 @@ pub(crate) async fn list(cx: &Context) -> PageResult {
     Ok(layout::page(cx, cx.t("Jobs"), &content))
 }
 
-/// Renders a list of jobs with their progress.
+/// Renders a list of jobs with their progress. A workflow has one row for all its stages.
 pub(super) async fn rows(cx: &Context, jobs: &[Job]) -> Result<Markup, Status> {
+    let jobs = jobs.to_vec();
+    let jobs = &cx.site.read_store(|store| query::overview(store, jobs)).await?;
     let ids: Vec<JobId> = jobs.iter().map(|job| job.id).collect();
     let published = cx.site.community.read(move |db| papers::published(db, &ids)).await?;
     Ok(html! {
@@ -49,22 +52,42 @@ pub(super) async fn rows(cx: &Context, jobs: &[Job]) -> Result<Markup, Status> {
 
 /// Shows how many units have a result, and the job's state.
 pub(super) fn progress_bar(cx: &Context, job: &Job) -> Markup {
-    let (done, total) = (job.counts.done + job.counts.validated, job.units_total);
-    let label = cx.format("{} of {} units", &[&number(done), &number(total)]);
-    let state = match job.state {
+    let (label, skipped) = (counts_label(cx, job), job.visible_counts().skipped);
+    html! {
+        progress max=(job.units_total) value=(units_done(job) + skipped) aria-label=(label) {}
+        div.head.faint {
+            span {
+                (label)
+                @if skipped > 0 && job.workflow.deferral.is_none() {
+                    ", " (cx.format("{} skipped", &[&number(skipped)]))
+                }
+                @if job.counts.failed > 0 {
+                    ", " span.bad { (cx.format("{} failed", &[&number(job.counts.failed)])) }
+                }
+            }
+            span.state { (state_label(cx, job)) }
+        }
+    }
+}
+
+pub(super) fn units_done(job: &Job) -> u32 {
+    job.counts.done + job.counts.validated
+}
+
+pub(super) fn counts_label(cx: &Context, job: &Job) -> String {
+    match job.workflow.deferral {
+        Some(_) if job.is_ended() => cx.t("no units").to_owned(),
+        Some(_) => cx.t("units not yet known").to_owned(),
+        None => cx.format("{} of {} units", &[&number(units_done(job)), &number(job.units_total)]),
+    }
+}
+
+pub(super) fn state_label<'a>(cx: &'a Context, job: &Job) -> &'a str {
+    match job.state {
         _ if job.held_at.is_some() => cx.t("on hold"),
         JobState::Open | JobState::Retrying { .. } => cx.t("open"),
         JobState::Settling(_) => cx.t("being checked"),
         JobState::Cancelling { .. } | JobState::Cancelled => cx.t("cancelled"),
         JobState::Finished => cx.t("finished"),
-    };
-    html! {
-        progress max=(total) value=(done) aria-label=(label) {}
-        div.head.faint {
-            span { (label) @if job.counts.failed > 0 {
-                ", " span.bad { (cx.format("{} failed", &[&number(job.counts.failed)])) }
-            } }
-            span.state { (state) }
-        }
     }
 }

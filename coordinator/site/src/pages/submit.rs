@@ -74,7 +74,7 @@ pub(crate) async fn handle_upload(cx: &Context) -> PageResult {
             return Ok((StatusCode::UNPROCESSABLE_ENTITY, page).into_response());
         }
     };
-    let reply = cx.site.grid.submit(&job, cx.key()?).await?;
+    let reply = cx.site.grid.submit_plan(&job, cx.key()?).await?;
     if !reply.missing.is_empty() {
         return Err(Status::unavailable(
             cx.t("Some uploaded files were lost. Please submit the job again."),
@@ -82,7 +82,7 @@ pub(crate) async fn handle_upload(cx: &Context) -> PageResult {
     }
     let url = format!("/jobs/{}", reply.job);
     let warnings = &job.doubts;
-    if warnings.is_empty() && !reply.existed {
+    if warnings.is_empty() && reply.running.is_empty() && !reply.existed {
         return Ok(layout::redirect_after_post(&url));
     }
     let title = match reply.existed {
@@ -92,6 +92,10 @@ pub(crate) async fn handle_upload(cx: &Context) -> PageResult {
     let content = html! {
         h1 { (title) }
         @for warning in warnings { (sentence(warning)) }
+        @for job in &reply.running { p.sentence { a href={ "/jobs/" (job) } {
+            (cx.format("Job {} has the same name and is still running. If this job replaces it, \
+                cancel it on its page.", &[&job.to_string()]))
+        } } }
         p { a.button.main href=(url) { (cx.t("View the job")) } }
     };
     Ok(layout::page(cx, title, &content))

@@ -1,15 +1,21 @@
 //! The `Jobs` service, for scientists.
 
+mod expand;
+mod index;
 mod outputs;
+mod plan;
 mod receipt;
 mod reuse;
 mod submit;
+mod versions;
 mod view;
 mod watch;
 mod workflow;
 
 use std::sync::Arc;
 
+pub(crate) use expand::expand_stages;
+use futures_util::stream;
 use manyhands_core::account::rank::Rank;
 use manyhands_core::api::command::{Adjust, Admit, Command, ExpiryMark};
 use manyhands_core::api::reply::Reply;
@@ -21,8 +27,9 @@ use manyhands_core::query::{Answer, Query, Subject};
 use manyhands_core::store::Store as _;
 use manyhands_proto::v1;
 use manyhands_site::StatusStream;
+pub(crate) use plan::submit_upload;
 pub(crate) use reuse::copy_reused_results;
-pub(crate) use submit::{UNSIGNED, submit_upload};
+pub(crate) use submit::UNSIGNED;
 use tonic::{Request, Response, Status};
 pub(super) use view::leases_by_job;
 
@@ -82,8 +89,20 @@ impl v1::jobs_server::Jobs for Jobs {
         let key = self.0.callers.member(&request).await?;
         let v1::DefineWorkflowRequest { stages } = request.into_inner();
         let stages = stages.into_iter().map(|stage| (JobId(stage.job), stage.temporary));
-        let job = workflow::define(&self.0, key, stages.collect()).await?;
+        let job = workflow::define(&self.0, key, None, stages.collect()).await?;
         Ok(Response::new(v1::DefineWorkflowReply { job: job.0 }))
+    }
+
+    type SubmitPlanStream = StatusStream<v1::SubmitPlanReply>;
+
+    async fn submit_plan(
+        &self,
+        request: Request<v1::SubmitPlanRequest>,
+    ) -> RpcResult<Self::SubmitPlanStream> {
+        let (key, shared) = (self.0.callers.member(&request).await?, Arc::clone(&self.0));
+        let reply =
+            async move { Box::pin(plan::submit_signed(&shared, key, request.into_inner())).await };
+        Ok(Response::new(Box::pin(stream::once(reply))))
     }
 
     async fn adjust(&self, request: Request<v1::AdjustRequest>) -> RpcResult<v1::Job> {
@@ -107,7 +126,7 @@ impl v1::jobs_server::Jobs for Jobs {
         let (mut jobs, deadline) = (Vec::with_capacity(rows.len()), view::forecast_deadline());
         for job in rows {
             let disputes = view::disputes(&self.0, &job).await?;
-            jobs.push(v1::Job { disputes, ..view::with_forecast(&self.0, job, deadline).await? });
+            jobs.push(v1::Job { disputes, ..view::listed(&self.0, job, deadline).await? });
         }
         Ok(Response::new(v1::ListJobsReply { jobs }))
     }
@@ -138,7 +157,7 @@ impl v1::jobs_server::Jobs for Jobs {
     ) -> RpcResult<Self::OutputsStream> {
         let key = self.0.callers.member(&request).await?;
         let v1::OutputsRequest { job: id, from } = request.into_inner();
-        let job = self.0.job(JobId(id)).await?;
+        let job = workflow::last_stage(&self.0, JobId(id)).await?;
         let is_submitter = job.submitter == engine_key(key);
         // `Rank::Own` is the grid's owner role, which may read all results.
         if !is_submitter && self.0.callers.rank(key).await? < Some(Rank::Own) {
@@ -194,11 +213,15 @@ impl v1::jobs_server::Jobs for Jobs {
         };
         let warnings = match subject {
             Subject::Job(id) => {
+                let job = self.0.job(id).await?;
+                let stages = workflow::stages(&self.0, job.clone()).await?;
+                let open = stages.iter().find(|it| !it.is_ended()).map_or(id, |stage| stage.id);
                 match self.0.outage_message() {
                     Some(outage) => sentence = format!("{sentence}; {outage}"),
-                    None => sentence += &view::forecast(&self.0, id).await?.to_string(),
+                    None => sentence += &view::forecast(&self.0, open).await?.to_string(),
                 }
-                view::warnings(&self.0, &self.0.job(id).await?)
+                let summary = job.is_header().then(|| job.summary(&stages));
+                view::warnings(&self.0, stages.iter().chain(&summary))
             }
             Subject::Unit(id) => Vec::from_iter(self.0.repairs.warning(id.job, Some(id.index))),
             Subject::Host(_) => Vec::new(),
@@ -211,7 +234,7 @@ impl v1::jobs_server::Jobs for Jobs {
 
     async fn receipt(&self, request: Request<v1::GetJobRequest>) -> RpcResult<Self::ReceiptStream> {
         self.0.callers.member(&request).await?;
-        let job = self.0.job(JobId(request.into_inner().job)).await?;
+        let job = workflow::last_stage(&self.0, JobId(request.into_inner().job)).await?;
         Ok(Response::new(Box::pin(receipt::stream(Arc::clone(&self.0), job.id))))
     }
 }

@@ -9,6 +9,7 @@ use manyhands_core::job::order::Order;
 use manyhands_core::job::policy::Policy;
 use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_core::job::requirement::{Kind, Requirement};
+use manyhands_core::job::result_index::ReuseState;
 use manyhands_core::job::shape::Shape;
 use manyhands_core::job::workflow::WorkflowState;
 use manyhands_core::job::{Counts, Expiry, Job, JobState, ReuseCursor, Settling, Tally};
@@ -17,6 +18,7 @@ use manyhands_proto::v1;
 use prost::Message;
 
 use super::raised_limits::RaisedBody;
+use super::reuse::ReuseBody;
 use super::workflow::WorkflowBody;
 use crate::codec::{corrupt, digest, key, unsigned};
 
@@ -92,13 +94,22 @@ pub(crate) struct JobBody {
     workflow: Option<WorkflowBody>,
     #[prost(bool, tag = "28")]
     suits_browsers: bool,
+    #[prost(uint32, tag = "29")]
+    skipped: u32,
+    #[prost(message, optional, tag = "30")]
+    reuse: Option<ReuseBody>,
+    #[prost(string, repeated, tag = "31")]
+    optional_outputs: Vec<String>,
+    /// The manifest of a header, which is not in the `manifest` column.
+    #[prost(bytes = "vec", optional, tag = "32")]
+    header_manifest: Option<Vec<u8>>,
 }
 
 #[derive(Clone, PartialEq, Message)]
 struct DeletedBody {
     #[prost(uint64, tag = "1")]
     at: u64,
-    /// Stored here because a new job may reuse the digest in the unique `manifest` column.
+    /// Stored here because a deleted job is not found by its manifest.
     #[prost(bytes = "vec", tag = "2")]
     manifest: Vec<u8>,
 }
@@ -147,18 +158,18 @@ pub(crate) fn job_state_column(job: &Job) -> i64 {
     }
 }
 
-/// The value of the unique `manifest` column. A deleted job gets a placeholder, so that its
-/// manifest can be submitted again.
+/// The value of the `manifest` column. A deleted job or a header gets a placeholder, so that it is
+/// not found by its manifest.
 pub(crate) fn manifest_column(job: &Job) -> Digest {
-    match job.deleted_at {
-        Some(_) => Digest::of(&[&job.manifest.0[..], &job.id.0.to_le_bytes()].concat()),
-        None => job.manifest,
+    match job.deleted_at.is_some() || job.is_header() {
+        true => Digest::of(&[&job.manifest.0[..], &job.id.0.to_le_bytes()].concat()),
+        false => job.manifest,
     }
 }
 
 impl From<&Job> for JobBody {
     fn from(job: &Job) -> Self {
-        let Counts { waiting, open, validated, done, failed, cancelled } = job.counts;
+        let Counts { waiting, open, validated, done, failed, cancelled, skipped } = job.counts;
         let Tally { leased, compared, valid, invalid, reopened } = job.tally;
         let (settling, sweep_next, raised) = match job.state {
             JobState::Settling(settling) => (Some(settling), 0, None),
@@ -189,6 +200,10 @@ impl From<&Job> for JobBody {
             reuse_source: job.reusing.map(|cursor| cursor.source.0),
             reuse_next: job.reusing.map_or(0, |cursor| cursor.next),
             reused: job.reused,
+            skipped,
+            reuse: (job.reuse != ReuseState::default()).then(|| job.reuse.into()),
+            optional_outputs: job.optional_outputs.clone(),
+            header_manifest: job.is_header().then(|| job.manifest.0.to_vec()),
             suits_browsers: job.suits_browsers,
             fetched_end: job.expiry.fetched_end.map(|at| at.0),
             announced_for: job.expiry.announced_for.map(|at| at.0),
@@ -240,9 +255,10 @@ pub(crate) fn job(columns: Columns) -> Result<Job, StoreError> {
     let signature: [u8; 64] =
         body.signature.as_slice().try_into().map_err(|error| corrupt("signature", error))?;
     let retry = body.is_retried.then(|| body.raised.unwrap_or_default().into());
+    let hidden = body.deleted.as_ref().map(|it| &it.manifest).or(body.header_manifest.as_ref());
     Ok(Job {
         id: JobId(unsigned("job id", id)?),
-        manifest: digest(body.deleted.as_ref().map_or(&manifest, |deleted| &deleted.manifest))?,
+        manifest: digest(hidden.unwrap_or(&manifest))?,
         submitter: key(&submitter)?,
         signature: Signature(signature),
         name: body.name,
@@ -262,7 +278,7 @@ pub(crate) fn job(columns: Columns) -> Result<Job, StoreError> {
         begun_ahead: body.started_ahead,
         parts: body.host_count,
         state: decode_state(state, body.sweep_next, retry, body.settling)?,
-        counts: counts(&body.counts)?,
+        counts: Counts { skipped: body.skipped, ..counts(&body.counts)? },
         tally: tally(&body.tally)?,
         stored_bytes: unsigned("stored_bytes", stored_bytes)?,
         submitted_at: Timestamp(body.submitted_at),
@@ -274,6 +290,8 @@ pub(crate) fn job(columns: Columns) -> Result<Job, StoreError> {
             .reuse_source
             .map(|source| ReuseCursor { source: JobId(source), next: body.reuse_next }),
         reused: body.reused,
+        reuse: body.reuse.map(TryInto::try_into).transpose()?.unwrap_or_default(),
+        optional_outputs: body.optional_outputs,
         workflow: body.workflow.map(Into::into).unwrap_or_default(),
         expiry: Expiry {
             fetched_end: body.fetched_end.map(Timestamp),
@@ -302,7 +320,7 @@ fn decode_state(
 fn counts(numbers: &[u32]) -> Result<Counts, StoreError> {
     match *numbers {
         [waiting, open, validated, done, failed, cancelled] => {
-            Ok(Counts { waiting, open, validated, done, failed, cancelled })
+            Ok(Counts { waiting, open, validated, done, failed, cancelled, skipped: 0 })
         }
         _ => Err(corrupt("counts", numbers.len())),
     }

@@ -121,6 +121,10 @@ struct UsageBody {
     work: u64,
     #[prost(uint64, tag = "5")]
     steps: u64,
+    #[prost(bool, tag = "6")]
+    ignored_seed: bool,
+    #[prost(bool, tag = "7")]
+    had_enough_memory: bool,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -293,15 +297,31 @@ impl TryFrom<OutputBody> for Output {
 
 impl From<&Usage> for UsageBody {
     fn from(usage: &Usage) -> Self {
-        let Usage { cpu_ms, wall_ms, memory_bytes_peak, work, steps } = *usage;
-        Self { cpu_ms, wall_ms, memory_bytes_peak, work, steps }
+        let Usage {
+            cpu_ms,
+            wall_ms,
+            memory_bytes_peak,
+            work,
+            steps,
+            ignored_seed,
+            had_enough_memory,
+        } = *usage;
+        Self { cpu_ms, wall_ms, memory_bytes_peak, work, steps, ignored_seed, had_enough_memory }
     }
 }
 
 impl From<UsageBody> for Usage {
     fn from(body: UsageBody) -> Self {
-        let UsageBody { cpu_ms, wall_ms, memory_bytes_peak, work, steps } = body;
-        Self { cpu_ms, wall_ms, memory_bytes_peak, work, steps }
+        let UsageBody {
+            cpu_ms,
+            wall_ms,
+            memory_bytes_peak,
+            work,
+            steps,
+            ignored_seed,
+            had_enough_memory,
+        } = body;
+        Self { cpu_ms, wall_ms, memory_bytes_peak, work, steps, ignored_seed, had_enough_memory }
     }
 }
 

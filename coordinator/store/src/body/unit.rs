@@ -39,6 +39,9 @@ pub(crate) struct UnitBody {
     raised: Option<RaisedBody>,
     #[prost(message, optional, tag = "11")]
     dataflow: Option<DataflowBody>,
+    /// For a skipped unit: the last unit of its trajectory that ran.
+    #[prost(uint32, optional, tag = "13")]
+    last: Option<u32>,
 }
 
 #[derive(Clone, PartialEq, Oneof)]
@@ -81,6 +84,7 @@ pub(crate) fn unit_state_column(state: &UnitState) -> i64 {
         UnitState::Cancelled => 4,
         UnitState::Blocked => 5,
         UnitState::Released => 6,
+        UnitState::Skipped { .. } => 7,
     }
 }
 
@@ -92,6 +96,7 @@ pub(crate) fn started_count(counts: &mut Counts, state: i64) -> Option<&mut u32>
         2 => Some(&mut counts.done),
         3 => Some(&mut counts.failed),
         4 => Some(&mut counts.cancelled),
+        7 => Some(&mut counts.skipped),
         _ => None,
     }
 }
@@ -99,9 +104,11 @@ pub(crate) fn started_count(counts: &mut Counts, state: i64) -> Option<&mut u32>
 impl From<&WorkUnit> for UnitBody {
     fn from(unit: &WorkUnit) -> Self {
         let (canonical, fail) = match &unit.state {
-            UnitState::Blocked | UnitState::Released | UnitState::Open | UnitState::Cancelled => {
-                (0, None)
-            }
+            UnitState::Blocked
+            | UnitState::Released
+            | UnitState::Open
+            | UnitState::Cancelled
+            | UnitState::Skipped { .. } => (0, None),
             UnitState::Validated { canonical } | UnitState::Done { canonical } => {
                 (u32::from(*canonical), None)
             }
@@ -119,6 +126,7 @@ impl From<&WorkUnit> for UnitBody {
             reused_from: unit.reused_from.map(unit_key),
             raised: unit.raised.as_deref().map(|raised| (*raised).into()),
             dataflow: unit.dataflow.as_deref().map(Into::into),
+            last: if let UnitState::Skipped { last } = unit.state { last } else { None },
         }
     }
 }
@@ -176,13 +184,14 @@ pub(crate) fn unit(columns: Columns) -> Result<WorkUnit, StoreError> {
         reused_from,
         raised,
         dataflow,
+        last,
     } = UnitBody::decode(&*body).map_err(|error| corrupt("unit", error))?;
     let ready_at = ready_at.map(|at| unsigned("ready_at", at)).transpose()?;
     let numbered = replicas.into_iter().enumerate();
     let mut unit = WorkUnit {
         id: unit_id(id)?,
         reused_from: reused_from.map(unit_id).transpose()?,
-        state: decode_state(state, narrow("canonical", canonical)?, fail)?,
+        state: decode_state(state, narrow("canonical", canonical)?, fail, last)?,
         ready_at: ready_at.map(Timestamp),
         turn: draw_at.map(|at| audit(turn_host, at, draws)).transpose()?,
         test: decode_test(test)?,
@@ -226,6 +235,7 @@ fn decode_state(
     column: i64,
     canonical: u16,
     fail: Option<FailBody>,
+    last: Option<u32>,
 ) -> Result<UnitState, StoreError> {
     Ok(match (column, fail) {
         (0, None) => UnitState::Open,
@@ -235,6 +245,7 @@ fn decode_state(
         (4, None) => UnitState::Cancelled,
         (5, None) => UnitState::Blocked,
         (6, None) => UnitState::Released,
+        (7, None) => UnitState::Skipped { last },
         (other, _) => return Err(corrupt("unit state", other)),
     })
 }

@@ -1,16 +1,17 @@
 //! The stored encodings of workflow state, of links between jobs, and of queued updates.
 
 use manyhands_core::base::id::JobId;
-use manyhands_core::job::manifest::{Dependencies, Dependency};
-use manyhands_core::job::workflow::{Links, Scope, Update, WorkflowState};
+use manyhands_core::job::manifest::{Dependencies, Dependency, Manifest};
+use manyhands_core::job::workflow::{Deferral, Links, Scope, StopState, Update, WorkflowState};
 use manyhands_core::store::StoreError;
-use manyhands_core::unit::Dataflow;
+use manyhands_core::unit::{Dataflow, Trigger};
 use manyhands_proto::v1;
 use prost::Message;
 
 use crate::codec::{corrupt, digest, narrow, unit_id, unit_key};
 
 #[derive(Clone, PartialEq, Message)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(super) struct WorkflowBody {
     #[prost(bool, tag = "1")]
     is_dependent: bool,
@@ -34,6 +35,37 @@ pub(super) struct WorkflowBody {
     updates: u32,
     #[prost(bool, tag = "11")]
     is_workflow: bool,
+    #[prost(bool, tag = "12")]
+    reads_temporary: bool,
+    #[prost(message, optional, tag = "13")]
+    stop: Option<StopBody>,
+    #[prost(message, optional, tag = "14")]
+    deferral: Option<DeferralBody>,
+    #[prost(bool, tag = "15")]
+    is_stale: bool,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct StopBody {
+    /// Shares the manifest's wire message.
+    #[prost(message, required, tag = "1")]
+    rule: v1::Stop,
+    #[prost(uint32, tag = "2")]
+    hits: u32,
+    #[prost(uint32, tag = "3")]
+    failures: u32,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct DeferralBody {
+    #[prost(uint64, optional, tag = "1")]
+    fan_out: Option<u64>,
+    #[prost(uint32, tag = "2")]
+    revision: u32,
+    #[prost(uint64, optional, tag = "3")]
+    expansion: Option<u64>,
+    #[prost(uint64, repeated, tag = "4")]
+    expansions: Vec<u64>,
 }
 
 fn numbers(jobs: &[JobId]) -> Vec<u64> {
@@ -58,6 +90,19 @@ impl From<&WorkflowState> for WorkflowBody {
             is_discarded: state.is_discarded,
             updates: state.updates,
             is_workflow: state.is_workflow,
+            reads_temporary: state.reads_temporary,
+            stop: state.stop.as_ref().map(|it| StopBody {
+                rule: it.rule.clone().into(),
+                hits: it.hits,
+                failures: it.failures,
+            }),
+            deferral: state.deferral.as_ref().map(|it| DeferralBody {
+                fan_out: it.fan_out.map(|job| job.0),
+                revision: it.revision,
+                expansion: it.expansion.map(|job| job.0),
+                expansions: numbers(&it.expansions),
+            }),
+            is_stale: state.is_stale,
         }
     }
 }
@@ -76,6 +121,19 @@ impl From<WorkflowBody> for WorkflowState {
             is_discarded: body.is_discarded,
             updates: body.updates,
             is_workflow: body.is_workflow,
+            reads_temporary: body.reads_temporary,
+            stop: body.stop.map(|StopBody { rule, hits, failures }| {
+                Box::new(StopState { rule: rule.into(), hits, failures })
+            }),
+            deferral: body.deferral.map(|it| {
+                Box::new(Deferral {
+                    fan_out: it.fan_out.map(JobId),
+                    revision: it.revision,
+                    expansion: it.expansion.map(JobId),
+                    expansions: jobs(it.expansions),
+                })
+            }),
+            is_stale: body.is_stale,
         }
     }
 }
@@ -88,6 +146,9 @@ pub(super) struct DataflowBody {
     previous: Option<u32>,
     #[prost(string, repeated, tag = "3")]
     discarded: Vec<String>,
+    /// Present if the unit counts towards a stop: whether as a hit, or else as a failure.
+    #[prost(bool, optional, tag = "4")]
+    is_hit: Option<bool>,
 }
 
 impl From<&Dataflow> for DataflowBody {
@@ -96,6 +157,7 @@ impl From<&Dataflow> for DataflowBody {
             inputs: dataflow.inputs.map(|inputs| inputs.0.to_vec()),
             previous: dataflow.previous.map(u32::from),
             discarded: dataflow.discarded.clone(),
+            is_hit: dataflow.trigger.map(|trigger| trigger == Trigger::Hit),
         }
     }
 }
@@ -108,6 +170,7 @@ impl TryFrom<DataflowBody> for Dataflow {
             inputs: body.inputs.as_deref().map(digest).transpose()?,
             previous: body.previous.map(|number| narrow("previous", number)).transpose()?,
             discarded: body.discarded,
+            trigger: body.is_hit.map(|is_hit| if is_hit { Trigger::Hit } else { Trigger::Failure }),
         })
     }
 }
@@ -121,30 +184,43 @@ pub(crate) struct LinksBody {
     dependencies: Vec<v1::Dependency>,
     #[prost(uint64, repeated, tag = "3")]
     jobs: Vec<u64>,
+    /// If present, it replaces `lengths` and `dependencies`.
+    #[prost(message, optional, tag = "4")]
+    manifest: Option<v1::Manifest>,
 }
 
 impl From<&Links> for LinksBody {
     fn from(links: &Links) -> Self {
-        Self {
-            lengths: links.dependencies.lengths().to_vec(),
-            dependencies: links.dependencies.list().iter().cloned().map(Into::into).collect(),
-            jobs: numbers(&links.jobs),
+        let mut body = Self { jobs: numbers(&links.jobs), ..Self::default() };
+        match &links.manifest {
+            Some(manifest) => body.manifest = Some(manifest.into()),
+            None => {
+                body.lengths = links.dependencies.lengths().to_vec();
+                body.dependencies =
+                    links.dependencies.list().iter().cloned().map(Into::into).collect();
+            }
         }
+        body
     }
 }
 
 pub(crate) fn links((body,): (Vec<u8>,)) -> Result<Links, StoreError> {
     let body = LinksBody::decode(&*body).map_err(|error| corrupt("links", error))?;
-    if body.jobs.len() != body.dependencies.len() {
+    let manifest = body.manifest.map(Manifest::try_from).transpose();
+    let manifest = manifest.map_err(|error| corrupt("links", error))?;
+    let dependencies = match &manifest {
+        Some(manifest) => manifest.dependencies().clone(),
+        None => {
+            let list: Result<_, _> =
+                body.dependencies.into_iter().map(Dependency::try_from).collect();
+            Dependencies::new(body.lengths, list.map_err(|error| corrupt("links", error))?)
+                .map_err(|error| corrupt("links", error))?
+        }
+    };
+    if body.jobs.len() != dependencies.list().len() {
         return Err(corrupt("links", body.jobs.len()));
     }
-    let list: Result<_, _> = body.dependencies.into_iter().map(Dependency::try_from).collect();
-    let dependencies =
-        Dependencies::new(body.lengths, list.map_err(|error| corrupt("links", error))?);
-    Ok(Links {
-        dependencies: dependencies.map_err(|error| corrupt("links", error))?,
-        jobs: jobs(body.jobs),
-    })
+    Ok(Links { dependencies, jobs: jobs(body.jobs), manifest })
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -171,6 +247,10 @@ impl From<Update> for UpdateBody {
             Scope::RestoreInputs(index) => (2, vec![index], 0),
             Scope::Recompute(index) => (3, vec![index], 0),
             Scope::Discard(from) => (4, vec![from], 0),
+            Scope::DiscardInputs { index, nth } => (5, vec![index, nth], 0),
+            Scope::Restore(from) => (6, vec![from], 0),
+            Scope::Reuse(from) => (7, vec![from], 0),
+            Scope::ApplyStop(from) => (8, vec![from], 0),
         };
         Self { job: update.job.0, kind, numbers, predecessor }
     }
@@ -189,6 +269,10 @@ pub(crate) fn update((body,): (Vec<u8>,)) -> Result<Update, StoreError> {
         (2, &[index]) => Scope::RestoreInputs(index),
         (3, &[index]) => Scope::Recompute(index),
         (4, &[from]) => Scope::Discard(from),
+        (5, &[index, nth]) => Scope::DiscardInputs { index, nth },
+        (6, &[from]) => Scope::Restore(from),
+        (7, &[from]) => Scope::Reuse(from),
+        (8, &[from]) => Scope::ApplyStop(from),
         (kind, _) => return Err(corrupt("update", kind)),
     };
     Ok(Update { job: JobId(body.job), scope })

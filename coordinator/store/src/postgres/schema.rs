@@ -4,12 +4,14 @@ use super::connection::Postgres;
 use super::error::message;
 use crate::recount;
 use crate::sql::{Queries as _, Result, Sql};
+use crate::transfer::{self, Table};
 
 /// Append only: a database's format is the number of migrations that it has run.
-const MIGRATIONS: [fn(&Postgres) -> Result<()>; 3] = [
+const MIGRATIONS: [fn(&Postgres) -> Result<()>; 4] = [
     |database| database.execute_batch(include_str!("../../migrations/postgres/0001_start.sql")),
     recount::repair_jobs,
     |database| database.execute_batch(include_str!("../../migrations/postgres/0003_keys.sql")),
+    |database| database.execute_batch(include_str!("../../migrations/postgres/0004_reuse.sql")),
 ];
 
 /// Takes the advisory lock that serialises concurrent migrations. Its key is "MHND" in ASCII.
@@ -56,6 +58,11 @@ impl Postgres {
             )));
         }
         Ok(format)
+    }
+
+    /// The engine's tables in the format that this database has.
+    pub fn engine_tables(&self) -> Result<Vec<Table>> {
+        Ok(if self.format()? < 4 { transfer::ENGINE.to_vec() } else { transfer::engine() })
     }
 
     /// Applies this database's pending data migrations to a copy of its rows.

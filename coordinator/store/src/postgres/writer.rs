@@ -55,6 +55,11 @@ const PUT_HOSTS: &str = "
         volunteer = excluded.volunteer, compared = excluded.compared, seen_at = excluded.seen_at,
         body = excluded.body, block = excluded.block, forgotten = excluded.forgotten";
 
+const PUT_RESULTS: &str = "
+    insert into result (key, unit, inputs)
+    select * from unnest(?1::bytea[], ?2::bigint[], ?3::bytea[])
+    on conflict (key, unit) do update set inputs = excluded.inputs";
+
 const APPEND_LEDGER: &str = "
     insert into ledger (seq, unit, number, host, volunteer, kind, amount, at, chain)
     select * from unnest(?1::bigint[], ?2::bigint[], ?3::bigint[], ?4::bigint[], ?5::bigint[],
@@ -207,6 +212,9 @@ impl Writer {
             // A host's audit counts in a job.
             Write::PutPart(stats) => {
                 self.memory.job_stats.set_dirty((stats.job, stats.host), stats)
+            }
+            Write::IndexResults(entries) => {
+                self.store.connection.push_rows(PUT_RESULTS, entries.iter().map(columns::result));
             }
             Write::Vouch { host, unit } => self.memory.votes.get_mut().push((host, unit)),
             Write::AppendLedger(row) => {

@@ -7,6 +7,7 @@ use crate::engine::state::check;
 use crate::engine::state::context::{Context, Decision};
 use crate::engine::state::rows::Rows;
 use crate::engine::unit::advance::end_job_if_last;
+use crate::engine::unit::reused::count_result;
 use crate::store::{Store, StoreError};
 use crate::unit::UnitState;
 use crate::unit::replica::Replica;
@@ -34,7 +35,8 @@ fn assimilate_unit(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) -> Assimil
             | UnitState::Released
             | UnitState::Open
             | UnitState::Failed { .. }
-            | UnitState::Cancelled,
+            | UnitState::Cancelled
+            | UnitState::Skipped { .. },
         )
         | None => return Assimilated::NotValidated(id),
     };
@@ -45,7 +47,8 @@ fn assimilate_unit(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) -> Assimil
         unit.previous().and_then(Replica::class) != unit.canonical().and_then(Replica::class);
     let restored_bytes = if unit.discarded().is_empty() { 0 } else { unit.discarded_bytes() };
     unit.edit_dataflow(|it| (it.previous, it.discarded) = (None, Vec::new()));
-    let job = rows.job_mut(id.job);
+    let (unit, job) = rows.unit_and_job_mut(id);
+    count_result(job, unit);
     job.counts.validated -= 1;
     job.counts.done += 1;
     job.stored_bytes = job.stored_bytes.saturating_add(restored_bytes);

@@ -1,72 +1,123 @@
-//! Groups submitted jobs into a workflow. The workflow takes the id of its newest job, so a job is
-//! only ever needed by newer jobs, and they can always be deleted from newest to oldest.
+//! Groups submitted jobs into a workflow, which gets a header or takes the id of its newest job.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use crate::api::command::DefineWorkflow;
 use crate::api::refusal::Refusal;
 use crate::api::reply::Reply;
 use crate::base::id::JobId;
-use crate::base::limits::{PATH_BYTES_MAX, READERS_MAX, STAGES_MAX, TEMPORARY_MAX};
+use crate::base::limits::{NAME_BYTES_MAX, PATH_BYTES_MAX, READERS_MAX, STAGES_MAX, TEMPORARY_MAX};
 use crate::engine::state::check;
-use crate::engine::state::context::Decision;
+use crate::engine::state::context::{Context, Decision};
 use crate::engine::state::rows::Rows;
+use crate::job::workflow::{Scope, WorkflowState};
+use crate::job::{Job, JobState};
+use crate::query::header_of;
 use crate::store::{Store, StoreError};
 
 pub(crate) struct Loaded {
     rows: Rows,
     unknown: Option<JobId>,
+    /// The id of the existing header with this name and these stages, or else the next id.
+    header: JobId,
 }
 
 pub(crate) fn load(store: &dyn Store, workflow: &DefineWorkflow) -> Result<Loaded, StoreError> {
-    let mut rows = Rows::default();
-    let ids = || workflow.stages.iter().take(STAGES_MAX).map(|(job, _)| *job);
-    for id in ids() {
-        let Some(job) = store.job(id)? else { return Ok(Loaded { rows, unknown: Some(id) }) };
+    let (mut rows, mut header) = (Rows::default(), JobId(store.last_ids()?.job + 1));
+    let ids: Vec<JobId> = workflow.stages.iter().take(STAGES_MAX).map(|(job, _)| *job).collect();
+    for id in ids.iter().copied() {
+        let Some(job) = store.job(id)?.filter(|job| !job.is_header()) else {
+            return Ok(Loaded { rows, unknown: Some(id), header });
+        };
+        expansion(&job).map_or(Ok(()), |expansion| rows.load_job(store, expansion))?;
         rows.add_job(job);
     }
-    // The workflow may have had other stages before.
-    let earlier = ids().max().map(|newest| rows.job(newest).workflow.stages.clone());
-    earlier.into_iter().flatten().try_for_each(|stage| rows.load_job(store, stage))?;
-    Ok(Loaded { rows, unknown: None })
+    match &workflow.name {
+        Some(name) => {
+            if let Some(existing) = header_of(store, name, &ids)? {
+                header = existing.id;
+                rows.add_job(existing);
+            }
+        }
+        None => {
+            // The workflow may have had other stages before.
+            let earlier = ids.iter().max().map(|newest| rows.job(*newest).workflow.stages.clone());
+            earlier.into_iter().flatten().try_for_each(|stage| rows.load_job(store, stage))?;
+        }
+    }
+    Ok(Loaded { rows, unknown: None, header })
 }
 
-pub(crate) fn decide(loaded: Loaded, workflow: DefineWorkflow) -> Decision {
+fn expansion(job: &Job) -> Option<JobId> {
+    job.workflow.deferral.as_ref()?.expansion
+}
+
+pub(crate) fn decide(loaded: Loaded, workflow: DefineWorkflow, cx: &mut Context<'_>) -> Decision {
     if let Err(refusal) = validate(&loaded, &workflow) {
         return Decision::refuse(refusal);
     }
-    let mut rows = loaded.rows;
-    let stages: BTreeMap<JobId, Vec<String>> = workflow.stages.into_iter().collect();
-    let mut stage_ids: BTreeSet<JobId> = stages.keys().copied().collect();
-    for (id, mut temporary) in stages {
-        let job = rows.job_mut(id);
-        let is_read = job.workflow.readers.iter().any(|reader| stage_ids.contains(reader));
-        let last_generation =
-            job.units_total - job.workflow.generation_units.unwrap_or(job.units_total);
-        let mut until = if is_read { job.units_total } else { last_generation };
-        // Outputs that an earlier workflow retains must not be discarded for a later one.
-        if job.workflow.is_workflow || !job.workflow.member_of.is_empty() {
-            temporary.retain(|pattern| job.workflow.temporary.contains(pattern));
-            until = until.min(job.workflow.temporary_until);
+    let Loaded { mut rows, header, .. } = loaded;
+    let mut ids: Vec<JobId> = workflow.stages.iter().map(|(id, _)| *id).collect();
+    let mut has_temporary = BTreeSet::new();
+    for (id, temporary) in &workflow.stages {
+        let is_read = rows.job(*id).workflow.readers.iter().any(|reader| ids.contains(reader));
+        for id in expansion(rows.job(*id)).into_iter().chain([*id]) {
+            set_temporary(rows.job_mut(id), temporary.clone(), is_read, cx);
+            has_temporary.extend((rows.job(id).workflow.temporary_until > 0).then_some(id));
         }
-        // Results of a job with a confidence cannot be recomputed without being audited again.
-        let until = if job.policy.confidence.is_some() || temporary.is_empty() { 0 } else { until };
-        let state = &mut job.workflow;
-        state.is_discarded &= (&state.temporary, state.temporary_until) == (&temporary, until);
-        (state.temporary, state.temporary_until) = (temporary, until);
     }
-    let newest = stage_ids.pop_last().unwrap_or_default();
-    rows.job_mut(newest).workflow.is_workflow = true;
-    let stages = &mut rows.job_mut(newest).workflow.stages;
-    for stage in std::mem::replace(stages, stage_ids.iter().copied().collect()) {
-        rows.job_mut(stage).workflow.member_of.retain(|workflow| *workflow != newest);
+    for id in &ids {
+        let state = &mut rows.job_mut(*id).workflow;
+        let own = state.generation_units.map(|_| id);
+        state.reads_temporary |=
+            state.sources.iter().chain(own).any(|it| has_temporary.contains(it));
     }
-    stage_ids.into_iter().for_each(|stage| rows.job_mut(stage).workflow.member_of.push(newest));
-    Decision { reply: Reply::WorkflowDefined(newest), writes: rows.into_writes() }
+    let id = match workflow.name {
+        Some(name) => {
+            let last = rows.job(ids[ids.len() - 1]);
+            rows.add_job(last.header(header, name, cx.now));
+            // A workflow that was cancelled is submitted again.
+            rows.job_mut(header).state = JobState::Finished;
+            header
+        }
+        None => {
+            ids.sort_unstable();
+            ids.dedup();
+            ids.pop().unwrap_or_default()
+        }
+    };
+    let state = &mut rows.job_mut(id).workflow;
+    state.is_workflow = true;
+    for stage in std::mem::replace(&mut state.stages, ids.clone()) {
+        rows.job_mut(stage).workflow.member_of.retain(|workflow| *workflow != id);
+    }
+    ids.into_iter().for_each(|stage| rows.job_mut(stage).workflow.member_of.push(id));
+    cx.effects.job_changed(id);
+    Decision { reply: Reply::WorkflowDefined(id), writes: rows.into_writes() }
+}
+
+/// Sets which outputs are temporary, and has those recomputed that no longer are.
+fn set_temporary(job: &mut Job, mut temporary: Vec<String>, is_read: bool, cx: &mut Context<'_>) {
+    let WorkflowState { temporary: old, temporary_until: old_until, .. } = &job.workflow;
+    let mut until = job.workflow.temporary_end(job.units_total, is_read);
+    // Outputs that an earlier workflow retains must not be discarded for a later one.
+    if job.workflow.is_workflow || !job.workflow.member_of.is_empty() {
+        temporary.retain(|pattern| old.contains(pattern));
+        until = until.min(*old_until);
+    }
+    // Results of a job with a confidence cannot be recomputed without being audited again.
+    let until = if job.policy.confidence.is_some() || temporary.is_empty() { 0 } else { until };
+    if *old_until > 0 && (until < *old_until || old.iter().any(|it| !temporary.contains(it))) {
+        cx.update(job.id, Scope::Restore(0));
+    }
+    let state = &mut job.workflow;
+    state.is_discarded &= (&state.temporary, state.temporary_until) == (&temporary, until);
+    (state.temporary, state.temporary_until) = (temporary, until);
 }
 
 fn validate(loaded: &Loaded, workflow: &DefineWorkflow) -> Result<(), Refusal> {
     check::within("stages", workflow.stages.len() as u64, 1, STAGES_MAX as u64)?;
+    workflow.name.iter().try_for_each(|name| check::text("name", name, NAME_BYTES_MAX))?;
     loaded.unknown.map_or(Ok(()), |job| Err(Refusal::UnknownJob(job)))?;
     for (id, temporary) in &workflow.stages {
         let job = loaded.rows.job(*id);

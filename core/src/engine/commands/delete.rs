@@ -57,14 +57,15 @@ pub(crate) fn decide(loaded: Loaded, delete: Delete, cx: &mut Context<'_>) -> De
     }
     let job = rows.job_mut(delete.job);
     job.deleted_at = Some(cx.now);
-    job.state = JobState::Cancelling { next: 0 };
+    job.state =
+        if job.is_header() { JobState::Cancelled } else { JobState::Cancelling { next: 0 } };
     job.stored_bytes = 0;
     cx.effects.expire_at(cx.now);
     cx.effects.job_changed(delete.job);
     Decision { reply: Reply::Deleted, writes: rows.into_writes() }
 }
 
-/// The jobs that this job reads or has as stages.
+/// The jobs that this job reads, or has as stages or expansions.
 fn dependencies(job: &Job) -> Vec<JobId> {
-    [job.workflow.sources.as_slice(), &job.workflow.stages].concat()
+    [job.workflow.sources.as_slice(), job.workflow.members()].concat()
 }

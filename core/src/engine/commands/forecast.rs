@@ -205,7 +205,7 @@ impl HostPool {
 /// Estimates the job's remaining time, assuming that the open jobs share all slots equally.
 fn time_left(store: &dyn Store, job: &Job, cx: &Context<'_>) -> Result<Option<Span>, StoreError> {
     let running = cx.tracker.longest(job.id, cx.now);
-    if job.counts.waiting == 0 {
+    if job.visible_counts().waiting == 0 {
         return Ok(running);
     }
     let Some(unit_time) = mean_time(store, job, cx)? else { return Ok(None) };

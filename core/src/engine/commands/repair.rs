@@ -13,6 +13,8 @@ pub(crate) struct Loaded {
     units: Vec<UnitId>,
     /// The subset of `units` that read other units.
     dependent: Vec<UnitId>,
+    /// Reused units whose origin no longer keeps the outputs, and so does not repair them.
+    orphans: Vec<UnitId>,
 }
 
 pub(crate) fn load(store: &dyn Store, units: &[UnitId]) -> Result<Loaded, StoreError> {
@@ -22,6 +24,10 @@ pub(crate) fn load(store: &dyn Store, units: &[UnitId]) -> Result<Loaded, StoreE
         if is_repairable(&unit, &job) {
             loaded.units.push(*id);
             loaded.dependent.extend(job.workflow.is_dependent.then_some(*id));
+        } else if let Some(origin) = unit.reused_from.filter(|_| job.policy.confidence.is_none()) {
+            let is_kept = store.job(origin.job)?.is_some_and(|job| job.deleted_at.is_none())
+                && store.unit(origin)?.is_some_and(|unit| unit.discarded().is_empty());
+            loaded.orphans.extend((!is_kept).then_some(*id));
         }
     }
     Ok(loaded)
@@ -30,6 +36,7 @@ pub(crate) fn load(store: &dyn Store, units: &[UnitId]) -> Result<Loaded, StoreE
 pub(crate) fn decide(loaded: Loaded, cx: &mut Context<'_>) -> Decision {
     loaded.units.iter().for_each(|unit| cx.effects.work_ready(unit.job, 1));
     loaded.dependent.iter().for_each(|unit| cx.update(unit.job, Scope::RestoreInputs(unit.index)));
+    loaded.orphans.iter().for_each(|unit| cx.update(unit.job, Scope::Recompute(unit.index)));
     *cx.repairs = loaded.units.into_iter().collect();
     Decision::reply_only(Reply::Noted) // `Noted`: plain acknowledgement
 }

@@ -3,6 +3,7 @@
 //! Their earlier replicas keep their credit but lose their votes. Their hosts become eligible
 //! again, since a small grid would otherwise soon run out of hosts.
 
+use super::create::start_reuse;
 use crate::account::Account;
 use crate::api::command::Retry;
 use crate::api::refusal::Refusal;
@@ -12,14 +13,14 @@ use crate::base::limits::JOBS_OPEN_MAX;
 use crate::engine::state::context::{Context, Decision};
 use crate::engine::state::rows::Rows;
 use crate::engine::trust::reopen::recheck;
-use crate::engine::unit::advance::{block, count_as_open};
-use crate::engine::unit::settle::{ResultChange, abort_leases, update_host_stats};
+use crate::engine::unit::advance::{block, restart};
+use crate::engine::unit::settle::{ResultChange, update_host_stats};
 use crate::job::raised_limits::RaisedLimits;
 use crate::job::workflow::Scope;
 use crate::job::{Job, JobState};
 use crate::store::{Store, StoreError};
+use crate::unit::UnitState;
 use crate::unit::replica::Failure;
-use crate::unit::{FailReason, UnitState, transition};
 
 pub(crate) struct Loaded {
     rows: Rows,
@@ -55,10 +56,17 @@ pub(crate) fn decide(loaded: Loaded, retry: Retry, cx: &mut Context<'_>) -> Deci
     if job.deleted_at.is_some() {
         return Decision::refuse(Refusal::Deleted(retry.job));
     }
+    if job.is_header() {
+        let mut rows = loaded.rows;
+        rows.job_mut(retry.job).state = JobState::Finished;
+        cx.effects.job_changed(retry.job);
+        return Decision { reply: Reply::Retrying { units: 0 }, writes: rows.into_writes() };
+    }
     let units = job.counts.failed.saturating_add(job.counts.cancelled);
     // A workflow job that was cancelled as its last units were validated has nothing to retry, but
     // must still reopen so that retractions can reach it.
-    let is_linked = job.workflow.is_dependent || job.has_dependents();
+    let is_linked =
+        job.workflow.is_dependent || job.has_dependents() || job.workflow.stop.is_some();
     let stays_closed = job.state != JobState::Cancelled || !is_linked;
     if units == 0 && stays_closed {
         return Decision::reply_only(Reply::Retrying { units });
@@ -104,21 +112,21 @@ pub(crate) fn restart_unit(
     }
     let unit = rows.unit_mut(id);
     // A unit may have been cancelled because it was waiting for a faster or larger host.
-    let has_failed = !matches!(
-        unit.state,
-        UnitState::Cancelled | UnitState::Failed { reason: FailReason::Input { .. } }
-    ) || unit.raised.is_some()
+    // One that lacked an input would probably fail like its predecessor.
+    let has_failed = unit.state != UnitState::Cancelled
+        || unit.raised.is_some()
         || unit.failed_by(Failure::Limit).next().is_some();
     if has_failed && !raised.is_empty() {
         unit.raised = Some(Box::new(raised.or(unit.raised_limits())));
     }
+    if unit.trigger().is_some() {
+        cx.unit_changed(rows.job(id.job), id.index, true);
+    }
     if rows.job(id.job).workflow.is_dependent {
         return block(rows, id, cx);
     }
-    count_as_open(rows, id);
     update_host_stats(rows, id, ResultChange::Withdrawn);
-    let aborted = transition::retry(rows.unit_mut(id), cx.now);
-    abort_leases(rows, id, &aborted, cx);
+    restart(rows, id, cx);
 }
 
 /// Reopens the job after the sweep. The units still counted as cancelled were never leased, so they
@@ -129,6 +137,12 @@ pub(crate) fn finish_sweep(job: &mut Job, cx: &mut Context<'_>) {
     cx.effects.work_ready(job.id, job.counts.waiting.saturating_add(job.counts.open));
     if job.workflow.is_dependent {
         cx.update(job.id, Scope::Units { from: 0, until: job.units_total });
+    }
+    if job.workflow.stop.is_some() {
+        cx.update(job.id, Scope::ApplyStop(0));
+    }
+    if job.reuse.from.is_some() && job.workflow.deferral.is_none() && job.counts.waiting > 0 {
+        start_reuse(job, cx);
     }
     cx.job_changed(job);
 }

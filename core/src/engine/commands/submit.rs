@@ -1,27 +1,21 @@
 //! Submits a job. This writes one row, however many units the job has.
 
-mod sources;
-
 use std::collections::BTreeSet;
 
-use rand_core::Rng;
-
-use self::sources::Sources;
+use super::create::{Creation, start_reuse};
 use crate::account::Account;
-use crate::api::command::Submit;
+use crate::api::command::{ReuseMode, Submit};
 use crate::api::refusal::Refusal;
 use crate::api::reply::Reply;
 use crate::base::id::JobId;
-use crate::base::limits::JOBS_OPEN_MAX;
+use crate::base::limits::{JOBS_OPEN_MAX, OUTPUTS_MAX, PATH_BYTES_MAX, TEMPORARY_MAX};
+use crate::engine::state::check;
 use crate::engine::state::context::{Context, Decision};
+use crate::engine::state::rows::Rows;
 use crate::engine::work::draw::RECENTLY_SEEN;
-use crate::host::browser;
-use crate::job::manifest::Manifest;
-use crate::job::order::Order;
-use crate::job::policy::Policy;
-use crate::job::workflow::WorkflowState;
-use crate::job::{Counts, Expiry, Job, JobState, Tally};
-use crate::store::{LastIds, Store, StoreError, Write};
+use crate::job::Job;
+use crate::job::result_index::ReuseState;
+use crate::store::{Store, StoreError};
 use crate::trust::Plan;
 use crate::unit::party::Parties;
 
@@ -36,8 +30,9 @@ pub(crate) struct Loaded {
     pub(super) stored_bytes: u64,
     /// The recently seen parties, counted only up to the number that the job needs.
     parties: Parties,
-    sources: Sources,
-    last: LastIds,
+    /// The expansion of the existing job, if that is deferred.
+    expansion: Option<Job>,
+    creation: Creation,
 }
 
 pub(crate) fn load(
@@ -50,7 +45,11 @@ pub(crate) fn load(
     let account = store.account(&submit.submitter)?;
     // `terms` is the scientist's quota.
     let has_storage_quota = account.as_ref().is_some_and(|it| it.terms.stored_bytes_max.is_some());
-    let existing = store.job_by_manifest(&submit.digest)?;
+    let creation = Creation::load(store, submit)?;
+    let existing = store.job_of(&submit.submitter, &submit.digest)?;
+    let existing = existing
+        .filter(|job| submit.options.reuse != ReuseMode::Fresh && creation.has_sources_of(job));
+    let expansion = existing.as_ref().and_then(|job| job.workflow.deferral.as_ref()?.expansion);
     let closed = existing.as_ref().filter(|_| !submit.manifest.allows_browsers());
     Ok(Loaded {
         to_close: closed.map_or(Ok(Vec::new()), |job| open_to_browsers(store, job.id))?,
@@ -61,8 +60,8 @@ pub(crate) fn load(
         stored_bytes: if has_storage_quota { store.stored_bytes(&submit.submitter)? } else { 0 },
         // `jobs_swept` lists the jobs that are being cancelled, retried or deleted.
         open_jobs: open.len() + store.jobs_swept(JOBS_OPEN_MAX)?.len(),
-        sources: Sources::load(store, submit)?,
-        last: store.last_ids()?,
+        expansion: expansion.map(|id| store.job(id)).transpose()?.flatten(),
+        creation,
     })
 }
 
@@ -70,8 +69,11 @@ pub(crate) fn decide(loaded: &Loaded, submit: &Submit, cx: &mut Context<'_>) -> 
     let Some(account) = loaded.account.as_ref().filter(|account| !account.is_revoked()) else {
         return Decision::refuse(Refusal::NotAdmitted(submit.submitter));
     };
+    if let Err(refusal) = check_options(submit) {
+        return Decision::refuse(refusal);
+    }
     if let Some(job) = &loaded.existing {
-        return resubmit(job, loaded, submit);
+        return resubmit(job, loaded, submit, cx);
     }
     let open_jobs = loaded.submitter_open_jobs as u64;
     if let Err(reached) = account.may_submit(open_jobs, loaded.stored_bytes, submit.stored_bytes) {
@@ -85,29 +87,61 @@ pub(crate) fn decide(loaded: &Loaded, submit: &Submit, cx: &mut Context<'_>) -> 
         let volunteers = loaded.parties.volunteers();
         return Decision::refuse(Refusal::TooFewVolunteers { needed, present, volunteers });
     }
-    if let Err(refusal) = loaded.sources.check(submit) {
+    if let Err(refusal) = loaded.creation.check(submit) {
         return Decision::refuse(refusal);
     }
-    let mut job = new_job(JobId(loaded.last.job + 1), submit, cx);
-    job.suits_browsers &= loaded.sources.allow_browsers(&job);
-    let links = loaded.sources.connect(&mut job, submit, cx);
-    let replicas = job.units_total.saturating_mul(job.policy.quorum.into());
-    cx.effects.job_changed(job.id);
-    if !job.workflow.is_dependent {
-        cx.effects.work_ready(job.id, replicas);
-    }
-    let reply = Reply::Submitted { job: job.id, is_new: true };
-    let writes = [Write::PutJob(Box::new(job))].into_iter().chain(links).collect();
-    Decision { reply, writes }
+    let (mut rows, job) = (Rows::default(), loaded.creation.id);
+    let reuse_from = match submit.options.reuse {
+        ReuseMode::Units => Some(JobId(0)),
+        // Its expansions may still reuse each other's results.
+        ReuseMode::Fresh if submit.manifest.plan().is_some() => Some(job),
+        ReuseMode::Job | ReuseMode::Fresh => None,
+    };
+    let links = loaded.creation.create(&mut rows, submit, reuse_from, cx);
+    let writes = rows.into_writes().into_iter().chain(links).collect();
+    Decision { reply: Reply::Submitted { job, is_new: true }, writes }
 }
 
-/// Returns the existing job, and closes it to browsers if the submission requests that.
-fn resubmit(job: &Job, loaded: &Loaded, submit: &Submit) -> Decision {
-    if !loaded.to_close.is_empty() && job.submitter != submit.submitter {
-        return Decision::refuse(Refusal::NotSubmitter(job.id));
+fn check_options(submit: &Submit) -> Result<(), Refusal> {
+    let lists = [
+        ("optional", &submit.options.optional, OUTPUTS_MAX),
+        ("temporary", &submit.options.temporary, TEMPORARY_MAX),
+    ];
+    lists.into_iter().try_for_each(|(field, list, max)| {
+        check::within(field, list.len() as u64, 0, max as u64)?;
+        list.iter().try_for_each(|it| check::text(field, it, PATH_BYTES_MAX))
+    })
+}
+
+/// Returns the existing job. The submission may close it to browsers, change which outputs are
+/// optional, and have results looked up for the units that have not started.
+fn resubmit(job: &Job, loaded: &Loaded, submit: &Submit, cx: &mut Context<'_>) -> Decision {
+    let (mut rows, mut links) = (Rows::default(), None);
+    for job in &loaded.to_close {
+        rows.add_job(job.clone());
+        rows.job_mut(job.id).suits_browsers = false;
     }
-    let close = |job: &Job| Write::PutJob(Box::new(Job { suits_browsers: false, ..job.clone() }));
-    let writes = loaded.to_close.iter().map(close).collect();
+    if submit.options.reuse == ReuseMode::Units {
+        for job in loaded.expansion.iter().chain([job]) {
+            rows.add_job(job.clone());
+            rows.job_mut(job.id).optional_outputs.clone_from(&submit.options.optional);
+        }
+        let may_start = job.visible_counts().waiting + job.counts.cancelled > 0;
+        if loaded.creation.has_results && may_start && job.workflow.deferral.is_none() {
+            let job = rows.job_mut(job.id);
+            if job.reuse.scope.is_none() {
+                let results = job.counts.done;
+                job.reuse =
+                    ReuseState { results, ..ReuseState::new(&submit.manifest, &job.submitter) };
+            }
+            job.reuse.from = Some(JobId(0));
+            links = Some(loaded.creation.links(job, &submit.manifest));
+            if !job.is_cancelled() {
+                start_reuse(job, cx);
+            }
+        }
+    }
+    let writes = rows.into_writes().into_iter().chain(links).collect();
     Decision { reply: Reply::Submitted { job: job.id, is_new: false }, writes }
 }
 
@@ -145,49 +179,4 @@ fn load_parties(store: &dyn Store, limit: usize, cx: &Context<'_>) -> Result<Par
         }
     }
     Ok(parties)
-}
-
-/// Whether no file is private, and the program with its largest set of inputs is small enough.
-fn suits_browsers(manifest: &Manifest) -> bool {
-    let largest = manifest.files().map(|file| file.bytes).max().unwrap_or(0);
-    let has_own_files = manifest.files().count() > manifest.fixed_files().count();
-    let first =
-        manifest.draft().app.module_bytes.saturating_add(if has_own_files { largest } else { 0 });
-    let bytes = manifest.fixed_files().fold(first, |sum, file| sum.saturating_add(file.bytes));
-    bytes <= browser::TRANSFER_BYTES_MAX && manifest.files().all(|file| file.salt.is_none())
-}
-
-fn new_job(id: JobId, submit: &Submit, cx: &mut Context<'_>) -> Job {
-    let draft = submit.manifest.draft();
-    let units_total = submit.manifest.units_total();
-    let lease_ms = draft.policy.lease_ms.max(cx.settings.lease_min).min(draft.policy.deadline_ms);
-    let has_dependencies = !submit.manifest.dependencies().is_empty();
-    Job {
-        id,
-        manifest: submit.digest,
-        submitter: submit.submitter,
-        signature: submit.signature,
-        name: draft.name.clone(),
-        units_total,
-        requirement: submit.manifest.requirement(),
-        policy: Policy { lease_ms, ..draft.policy },
-        shape: submit.manifest.shape(),
-        order: Order(draft.policy.confidence.map(|_| cx.rng.next_u64())),
-        file_axis: submit.manifest.file_axis().filter(|_| !has_dependencies),
-        begun_ahead: 0, // units started out of order
-        parts: 0,
-        state: JobState::Open,
-        counts: Counts { waiting: units_total, ..Counts::default() },
-        tally: Tally::default(),
-        stored_bytes: submit.stored_bytes,
-        submitted_at: cx.now,
-        ended_at: None,
-        deleted_at: None,
-        held_at: None,
-        suits_browsers: submit.manifest.allows_browsers() && suits_browsers(&submit.manifest),
-        expiry: Expiry::default(),
-        reusing: None,
-        reused: 0,
-        workflow: WorkflowState::default(),
-    }
 }

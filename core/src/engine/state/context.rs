@@ -60,7 +60,7 @@ pub(crate) enum Change {
 impl Context<'_> {
     /// Queues an update of the dependents of a unit that has ended or has lost its result.
     pub(crate) fn unit_changed(&mut self, job: &Job, index: u32, is_changed: bool) {
-        if job.has_dependents() {
+        if job.has_dependents() || job.workflow.stop.is_some() || job.workflow.reads_temporary {
             self.changes.push(Change::Unit { id: job.id.unit(index), is_changed });
         }
     }

@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::ops::Range;
 
 use crate::base::id::{HostId, JobId, ReplicaId, UnitId};
 use crate::credit::ledger::{Entry, Head, LedgerRow};
@@ -157,6 +158,11 @@ impl Rows {
         self.units.find(id)
     }
 
+    /// The cached units in a range.
+    pub(crate) fn units_in(&self, range: Range<UnitId>) -> impl Iterator<Item = &WorkUnit> {
+        self.units.0.range(range).map(|(_, (unit, _))| &**unit)
+    }
+
     pub(crate) fn replica(&self, id: ReplicaId) -> Option<&Replica> {
         self.unit(id.unit)?.replica(id.number)
     }
@@ -211,6 +217,11 @@ impl Rows {
     /// Borrows a unit mutably, together with its job.
     pub(crate) fn unit_in_job(&mut self, id: UnitId) -> (&mut WorkUnit, &Job) {
         (self.units.get_mut(id), self.jobs.get(id.job))
+    }
+
+    /// Borrows a unit's job mutably, together with the unit.
+    pub(crate) fn unit_and_job_mut(&mut self, id: UnitId) -> (&WorkUnit, &mut Job) {
+        (self.units.get(id), self.jobs.get_mut(id.job))
     }
 
     /// The unit's *tainted* chains: those with a replica whose host was suspended after it was

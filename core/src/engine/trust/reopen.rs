@@ -10,7 +10,7 @@ use crate::base::id::{HostId, UnitId};
 use crate::base::limits::REOPEN_BATCH;
 use crate::engine::state::context::Context;
 use crate::engine::state::rows::Rows;
-use crate::engine::unit::advance::{advance, count_as_open};
+use crate::engine::unit::advance::{advance, count_as_open, recompute};
 use crate::engine::unit::payment;
 use crate::engine::unit::settle::{ResultChange, update_host_stats};
 use crate::host::Host;
@@ -133,7 +133,8 @@ pub(crate) fn has_result(unit: &WorkUnit) -> bool {
         | UnitState::Blocked
         | UnitState::Released
         | UnitState::Open
-        | UnitState::Cancelled => false,
+        | UnitState::Cancelled
+        | UnitState::Skipped { .. } => false,
     }
 }
 
@@ -163,11 +164,15 @@ fn revert_verdict(rows: &mut Rows, id: UnitId, number: u16, verdict: Verdict) {
 /// Recomputes a reused unit from scratch. Its copied votes cannot be compared with new ones:
 /// without an explicit seed, the unit gets different random numbers in this job.
 fn discard_reused(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
-    count_as_open(rows, id);
     let job = rows.job_mut(id.job);
-    job.reused -= 1;
     job.tally.reopened = job.tally.reopened.saturating_add(1);
-    *rows.unit_mut(id) = WorkUnit { reopened: 1, ..WorkUnit::new(id) };
+    let is_in_workflow = job.workflow.is_dependent || job.has_dependents();
+    if is_in_workflow && job.policy.confidence.is_none() {
+        return recompute(rows, id, cx);
+    }
+    job.reused -= 1;
+    count_as_open(rows, id);
+    rows.unit_mut(id).forget_reused();
     cx.unit_changed(rows.job(id.job), id.index, true);
     reopen_unit(rows, id, Test::None, cx);
 }

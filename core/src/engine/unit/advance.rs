@@ -7,6 +7,7 @@ use crate::base::id::{JobId, ReplicaId, UnitId};
 use crate::base::time::Timestamp;
 use crate::engine::state::context::{Change, Context};
 use crate::engine::state::rows::Rows;
+use crate::job::workflow::Scope;
 use crate::job::{Counts, JobState, Settling};
 use crate::unit::replica::{Failure, Replica, ReplicaState};
 use crate::unit::transition::{self, Transition};
@@ -88,6 +89,7 @@ fn counter_for<'a>(counts: &'a mut Counts, state: &UnitState) -> &'a mut u32 {
         UnitState::Done { .. } => &mut counts.done,
         UnitState::Failed { .. } => &mut counts.failed,
         UnitState::Cancelled => &mut counts.cancelled,
+        UnitState::Skipped { .. } => &mut counts.skipped,
     }
 }
 
@@ -106,6 +108,66 @@ pub(crate) fn block(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     cx.effects.job_changed(id.job);
 }
 
+/// Offers a unit to hosts from scratch. Its earlier replicas lose their votes.
+pub(crate) fn restart(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+    count_as_open(rows, id);
+    let aborted = transition::retry(rows.unit_mut(id), cx.now);
+    abort_leases(rows, id, &aborted, cx);
+}
+
+/// Computes a unit again with the same inputs. Its dependents keep their results, unless its own
+/// changes. The unit must be loaded with its hosts.
+pub(crate) fn recompute(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+    if rows.job(id.job).is_cancelled() {
+        return;
+    }
+    let unit = rows.unit_mut(id);
+    unit.save_previous_result();
+    let was_reused = unit.reused_from.take().is_some();
+    let job = rows.job_mut(id.job);
+    job.reused -= u32::from(was_reused);
+    if job.state == JobState::Finished {
+        (job.state, job.ended_at) = (JobState::Open, None);
+    }
+    if job.workflow.is_dependent {
+        block(rows, id, cx);
+        return cx.update(id.job, Scope::Units { from: id.index, until: id.index + 1 });
+    }
+    restart(rows, id, cx);
+    cx.effects.work_ready(id.job, 1);
+    cx.effects.job_changed(id.job);
+}
+
+/// Ends a waiting unit as failed or skipped. Its row must be loaded, if it has one.
+pub(crate) fn end_unstarted(rows: &mut Rows, id: UnitId, state: UnitState, cx: &mut Context<'_>) {
+    let job = rows.job_mut(id.job);
+    job.counts.waiting -= 1;
+    *counter_for(&mut job.counts, &state) += 1;
+    cx.unit_changed(job, id.index, true);
+    cx.effects.job_changed(id.job);
+    rows.create_unit(WorkUnit::new(id));
+    rows.unit_mut(id).state = state;
+}
+
+/// Skips an open unit of a job that has stopped.
+pub(crate) fn skip(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+    let aborted = transition::skip(rows.unit_mut(id));
+    abort_leases(rows, id, &aborted, cx);
+    let counts = &mut rows.job_mut(id.job).counts;
+    counts.open -= 1;
+    counts.skipped += 1;
+}
+
+/// Cancels a job's waiting units. `Expire` cancels the open ones, in batches.
+pub(crate) fn cancel_job(rows: &mut Rows, id: JobId, cx: &mut Context<'_>) {
+    let job = rows.job_mut(id);
+    (job.state, job.ended_at) = (JobState::Cancelling { next: 0 }, None);
+    job.counts.cancelled += std::mem::take(&mut job.counts.waiting);
+    (job.held_at, job.reusing) = (None, None);
+    cx.effects.expire_at(cx.now);
+    end_job_if_last(rows, id, cx);
+}
+
 /// Cancels an open unit of a cancelled job.
 pub(crate) fn cancel(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     dispute::cancel(rows, id, cx);
@@ -122,13 +184,14 @@ pub(crate) fn end_job_if_last(rows: &mut Rows, id: JobId, cx: &mut Context<'_>) 
     cx.effects.job_changed(id);
     let job = rows.job(id);
     // A deleted job is ended by the sweep that clears its units.
-    if job.deleted_at.is_some() || job.is_ended() || job.counts.ended() < job.units_total {
+    if job.deleted_at.is_some() || job.is_ended() || !job.is_exhausted() {
         return;
     }
-    // The unit that has just ended may still affect later generations of the same job.
+    // The unit that has just ended may still affect later generations, or resume a stopped job.
     let is_in_job =
         |change: &Change| matches!(change, Change::Unit { id: unit, .. } if unit.job == id);
-    let is_pending = job.workflow.generation_units.is_some() && cx.changes.iter().any(is_in_job);
+    let is_affected = job.workflow.generation_units.is_some() || job.workflow.stop.is_some();
+    let is_pending = is_affected && cx.changes.iter().any(is_in_job);
     if job.state == JobState::Open && (is_pending || job.workflow.updates > 0) {
         return;
     }

@@ -47,7 +47,7 @@ impl UnitQuotas {
 
     /// The number of the job's waiting units that may start.
     pub(crate) fn available(&self, job: &Job) -> usize {
-        let waiting = job.counts.waiting as usize;
+        let waiting = job.visible_counts().waiting as usize;
         self.0.get(&job.submitter).map_or(waiting, |remaining| waiting.min(*remaining))
     }
 

@@ -32,6 +32,8 @@ struct Metered {
     queue_units: usize,
     /// Whether the current job's units have their own input files.
     has_files: bool,
+    /// See [`LeaseBudget::reserve_next_slot`].
+    is_reserved: bool,
 }
 
 impl LeaseBudget {
@@ -43,7 +45,8 @@ impl LeaseBudget {
             LeaseSizing::Metered => {
                 let Capacity { slots, free_slots, queued } = cx.tracker.capacity(host);
                 let queue_time = Span(PREFETCH.0.saturating_mul(slots as u64)).minus(queued);
-                Some(Metered { slots, free_slots, queue_time, queue_units: 0, has_files: false })
+                let (queue_units, has_files, is_reserved) = (0, false, false);
+                Some(Metered { slots, free_slots, queue_time, queue_units, has_files, is_reserved })
             }
         };
         Self { leases, metered }
@@ -99,6 +102,14 @@ impl LeaseBudget {
         }
     }
 
+    /// Queues no more units. A unit that may only start in a free slot is waiting for this host,
+    /// and would never get one while other jobs keep the queue full.
+    pub(crate) fn reserve_next_slot(&mut self) {
+        if let Some(metered) = self.metered.as_mut().filter(|it| it.queue_time > Span::ZERO) {
+            metered.is_reserved = true;
+        }
+    }
+
     /// Whether the engine limits the lease count by run time.
     pub(crate) fn is_metered(&self) -> bool {
         self.metered.is_some()
@@ -117,7 +128,8 @@ impl LeaseBudget {
 
     /// Whether no further unit of any job fits.
     pub(crate) fn is_exhausted(&self) -> bool {
-        let is_queue_full = |it: Metered| it.free_slots == 0 && it.queue_time == Span::ZERO;
+        let is_queue_full =
+            |it: Metered| it.free_slots == 0 && (it.queue_time == Span::ZERO || it.is_reserved);
         self.leases == 0 || self.metered.is_some_and(is_queue_full)
     }
 

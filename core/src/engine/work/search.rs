@@ -26,6 +26,7 @@ use crate::host::Host;
 use crate::host::availability::AvailabilityForecast;
 use crate::job::Job;
 use crate::job::requirement::Kind;
+use crate::query::has_unstarted;
 use crate::store::{Store, StoreError};
 use crate::trust::Plan;
 use crate::unit::eligibility::Eligibility;
@@ -230,12 +231,14 @@ impl<'a> Search<'a> {
         self.idle_reason = Idle::NothingLeft;
         let (store, host, misses_max) = (self.store, &self.host, self.misses_max);
         let run = cx.estimates.run_time(job.id, job.fresh_next().unwrap_or(0), host.id);
-        let limit = self.budget.count(run);
+        let needs_slot = !self.budget.fits(run) && !self.budget.is_exhausted();
+        let limit = self.budget.count(run).max(needs_slot.into());
         let mut ready = ReadySearch { store, host, job: &job, limit, misses_max }.run(cx)?;
         self.is_truncated |= ready.is_truncated;
+        let has_ready = !ready.units.is_empty();
         self.choose_while_fitting(&job, std::mem::take(&mut ready.units), role, cx)?;
         let mut units_max = self.quotas.available(&job);
-        if job.counts.waiting > 0 && units_max == 0 {
+        if job.visible_counts().waiting > 0 && units_max == 0 {
             self.idle_reason = Idle::Bounded; // `Bounded`: at the quota of started units
         }
         if units_max > 0 && !self.budget.is_full() && job.workflow.is_dependent {
@@ -257,6 +260,9 @@ impl<'a> Search<'a> {
                 cx.effects.prompt(host);
             }
             self.choices.push(Choice::Fresh(job.id, fresh, role));
+        }
+        if needs_slot && (has_ready || units_max > 0 && has_unstarted(store, &job)?) {
+            self.budget.reserve_next_slot();
         }
         if units_max > 0 {
             // A unit that fails on this host must not keep it from the job's other units.
@@ -388,6 +394,7 @@ fn is_comparable(unit: &WorkUnit) -> bool {
         | UnitState::Released
         | UnitState::Open
         | UnitState::Failed { .. }
-        | UnitState::Cancelled => false,
+        | UnitState::Cancelled
+        | UnitState::Skipped { .. } => false,
     }
 }

@@ -1,13 +1,15 @@
-//! Releases, fails or retracts one dependent unit, according to its predecessors.
+//! Releases, fails, skips or retracts one dependent unit, according to its predecessors.
 
 use super::pass::Pass;
+use super::reuse;
 use super::scan::{self, Inputs, Ready};
 use crate::base::id::UnitId;
 use crate::engine::state::context::Context;
-use crate::engine::unit::advance::block;
+use crate::engine::unit::advance::{block, end_unstarted, restart};
 use crate::job::JobState;
 use crate::job::workflow::Scope;
 use crate::store::StoreError;
+use crate::unit::supply::cancelled_message;
 use crate::unit::{FailReason, UnitState, WorkUnit};
 
 /// The reason why a unit is evaluated.
@@ -29,14 +31,17 @@ pub(super) fn unit(
 ) -> Result<(), StoreError> {
     pass.charge(1);
     pass.rows.load_unit(pass.store, id)?;
-    let may_release = pass.rows.job(id.job).may_release();
+    let job = pass.rows.job(id.job);
+    let (may_release, is_stopped) = (job.may_release(), job.is_stopped());
     let state = pass.rows.unit(id).map_or(UnitState::Blocked, |unit| unit.state.clone());
     let recorded_inputs = pass.rows.unit(id).and_then(WorkUnit::inputs);
     let is_unaffected = match state {
         UnitState::Cancelled => true,
         UnitState::Blocked => {
-            !may_release && pass.rows.unit(id).and_then(WorkUnit::previous).is_none()
+            (!may_release || is_stopped)
+                && pass.rows.unit(id).and_then(WorkUnit::previous).is_none()
         }
+        UnitState::Skipped { .. } => cause == Cause::Confirmed,
         UnitState::Released
         | UnitState::Open
         | UnitState::Validated { .. }
@@ -49,8 +54,10 @@ pub(super) fn unit(
     match scan::inputs(pass, id, cx)? {
         Inputs::Pending { has_result } => {
             let needs_inputs = matches!(state, UnitState::Released | UnitState::Open);
-            let was_missing =
-                matches!(state, UnitState::Failed { reason: FailReason::Input { .. } });
+            let was_missing = matches!(
+                state,
+                UnitState::Failed { reason: FailReason::Input { .. } } | UnitState::Skipped { .. }
+            );
             if cause == Cause::Changed || was_missing || (needs_inputs && !has_result) {
                 retract(pass, id, cx)?;
             }
@@ -58,6 +65,7 @@ pub(super) fn unit(
         // Cancelling a job destroys no result that was computed from it.
         Inputs::Missing(_) if cause == Cause::Sweep && matches!(state, UnitState::Done { .. }) => {}
         Inputs::Missing(message) => fail(pass, id, message, cx)?,
+        Inputs::Skipped(last) => end(pass, id, UnitState::Skipped { last }, cx)?,
         Inputs::Ready(ready) if recorded_inputs == Some(ready.digest()) => {}
         Inputs::Ready(ready) => {
             if state != UnitState::Blocked {
@@ -77,12 +85,19 @@ fn retract(pass: &mut Pass<'_>, id: UnitId, cx: &mut Context<'_>) -> Result<(), 
     if unit.state == UnitState::Blocked && unit.previous().is_none() {
         return Ok(());
     }
-    let had_ended = !unit.replicas.is_empty() || matches!(unit.state, UnitState::Failed { .. });
+    let had_ended = !unit.replicas.is_empty()
+        || matches!(unit.state, UnitState::Failed { .. } | UnitState::Skipped { .. });
+    let was_reused = unit.reused_from.is_some();
     pass.rows.load_unit_and_hosts(pass.store, id)?;
     block(&mut pass.rows, id, cx);
     let unit = pass.rows.unit_mut(id);
     unit.edit_dataflow(|it| it.previous = None);
     unit.forget_inline_outputs();
+    if was_reused {
+        unit.forget_reused();
+        unit.state = UnitState::Blocked;
+        pass.rows.job_mut(id.job).reused -= 1;
+    }
     if had_ended {
         cx.unit_changed(pass.rows.job(id.job), id.index, true);
     }
@@ -95,48 +110,54 @@ fn fail(
     message: String,
     cx: &mut Context<'_>,
 ) -> Result<(), StoreError> {
-    let failed = UnitState::Failed { reason: FailReason::Input { message } };
-    if pass.rows.unit(id).is_some_and(|unit| unit.state == failed) {
+    end(pass, id, UnitState::Failed { reason: FailReason::Input { message } }, cx)
+}
+
+/// Ends a unit that cannot run, or need not.
+fn end(
+    pass: &mut Pass<'_>,
+    id: UnitId,
+    state: UnitState,
+    cx: &mut Context<'_>,
+) -> Result<(), StoreError> {
+    if pass.rows.unit(id).is_some_and(|unit| unit.state == state) {
         return Ok(());
     }
     retract(pass, id, cx)?;
-    if !pass.rows.job(id.job).may_release() {
-        return Ok(());
+    if pass.rows.job(id.job).may_release() {
+        end_unstarted(&mut pass.rows, id, state, cx);
     }
-    row_or_create(pass, id).state = failed;
-    let job = pass.rows.job_mut(id.job);
-    job.counts.waiting -= 1;
-    job.counts.failed += 1;
-    cx.unit_changed(job, id.index, true);
-    cx.effects.job_changed(id.job);
     Ok(())
 }
 
-/// Offers a blocked unit to hosts, unless discarded inputs must be recomputed first.
+/// Gives a blocked unit an earlier result, or else offers it to hosts. Its discarded inputs must
+/// then be recomputed first.
 fn release(
     pass: &mut Pass<'_>,
     id: UnitId,
     ready: Ready,
     cx: &mut Context<'_>,
 ) -> Result<(), StoreError> {
+    if reuse::copy(pass, id, Some(&ready), cx)? {
+        return Ok(());
+    }
     let is_cancelled = |it: &&UnitId| pass.rows.job(it.job).state == JobState::Cancelled;
     if let Some(predecessor) = ready.discarded.iter().find(is_cancelled) {
-        return fail(pass, id, scan::cancelled_message(*predecessor), cx);
+        return fail(pass, id, cancelled_message(*predecessor), cx);
     }
     if !ready.discarded.is_empty() {
         ready.discarded.iter().for_each(|it| cx.update(it.job, Scope::Recompute(it.index)));
         return Ok(());
     }
-    let unit = row_or_create(pass, id);
+    pass.rows.create_unit(WorkUnit::new(id));
+    let unit = pass.rows.unit_mut(id);
     unit.state = UnitState::Released;
     unit.edit_dataflow(|it| it.inputs = Some(ready.digest()));
+    // Others rely on a unit that is recomputed, so no stop or quota may hold it back.
+    if unit.previous().is_some() {
+        restart(&mut pass.rows, id, cx);
+    }
     ready.largest_hosts.into_iter().for_each(|host| cx.locality.record_successor(host, id));
     cx.effects.work_ready(id.job, 1);
     Ok(())
-}
-
-/// Returns the row of a blocked unit, creating it if needed.
-fn row_or_create<'a>(pass: &'a mut Pass<'_>, id: UnitId) -> &'a mut WorkUnit {
-    pass.rows.create_unit(WorkUnit::new(id));
-    pass.rows.unit_mut(id)
 }

@@ -7,13 +7,17 @@ use std::sync::Arc;
 use crate::base::counter;
 use crate::base::id::{JobId, UnitId};
 use crate::base::limits::UPDATE_READS;
-use crate::engine::state::context::{Change, Context};
+use crate::engine::state::context::Context;
 use crate::engine::state::rows::Rows;
 use crate::engine::unit::advance::end_job_if_last;
 use crate::job::JobState;
-use crate::job::workflow::{Links, Scope, Update};
+use crate::job::workflow::{Links, Update};
+use crate::query::reuse::Finder;
 use crate::store::{Store, StoreError, Write};
 use crate::unit::WorkUnit;
+
+/// See [`Pass::should_yield`].
+const CHANGES_MAX: usize = 64;
 
 pub(super) struct Pass<'a> {
     pub(super) store: &'a dyn Store,
@@ -25,13 +29,18 @@ pub(super) struct Pass<'a> {
     links: BTreeMap<JobId, Arc<Links>>,
     /// Jobs that had an update, and so may have to be reopened or ended.
     updated: BTreeSet<JobId>,
+    /// The writes that append to the stored queue.
+    deferred: Vec<Write>,
+    pub(super) finder: Finder,
 }
 
 impl<'a> Pass<'a> {
     /// Starts a pass with the updates from the front of the stored queue.
     pub(super) fn new(store: &'a dyn Store, stored: Vec<Update>) -> Result<Self, StoreError> {
-        let (rows, queue, links, updated) = Default::default();
-        let mut pass = Self { store, rows, queue, popped: stored.len(), reads: 0, links, updated };
+        let (rows, queue, links, updated, deferred, finder) = Default::default();
+        let popped = stored.len();
+        let mut pass =
+            Self { store, rows, queue, popped, reads: 0, links, updated, deferred, finder };
         for update in stored {
             pass.push(update)?;
             let updates = &mut pass.rows.job_mut(update.job).workflow.updates;
@@ -40,43 +49,16 @@ impl<'a> Pass<'a> {
         Ok(pass)
     }
 
-    /// Queues the updates that a change requires.
-    pub(super) fn enqueue(&mut self, change: Change) -> Result<(), StoreError> {
-        let source = match change {
-            Change::Update(update) => return self.push(update),
-            Change::Unit { id, .. } => id.job,
-            Change::Job(job) => job,
-        };
-        self.rows.load_job(self.store, source)?;
-        let state = &self.rows.job(source).workflow;
-        let has_generations = state.generation_units.is_some();
-        let same_job = (has_generations && matches!(change, Change::Unit { .. })).then_some(source);
-        let readers: Vec<JobId> = same_job.into_iter().chain(state.readers.clone()).collect();
-        for job in readers {
-            self.rows.load_job(self.store, job)?;
-            let reader = self.rows.job(job);
-            let scope = match change {
-                // Only blocked and failed units wait for a confirmation.
-                Change::Unit { is_changed: false, .. } if reader.is_complete() => continue,
-                // A cancelled job is evaluated in full if it is retried.
-                Change::Job(_) if reader.is_cancelled() => continue,
-                Change::Unit { id, is_changed } => {
-                    Scope::Dependents { of: id, is_changed, dependency: 0, nth: 0 }
-                }
-                Change::Job(_) | Change::Update(_) => {
-                    Scope::Units { from: 0, until: reader.units_total }
-                }
-            };
-            self.push(Update { job, scope })?;
-        }
+    pub(super) fn push(&mut self, update: Update) -> Result<(), StoreError> {
+        self.touch(update.job)?;
+        self.queue.push_back(update);
         Ok(())
     }
 
-    fn push(&mut self, update: Update) -> Result<(), StoreError> {
-        self.rows.load_job(self.store, update.job)?;
-        self.updated.insert(update.job);
-        self.queue.push_back(update);
-        Ok(())
+    /// Loads a job that may have to be reopened or ended when the pass is over.
+    pub(super) fn touch(&mut self, job: JobId) -> Result<(), StoreError> {
+        self.updated.insert(job);
+        self.rows.load_job(self.store, job)
     }
 
     /// Pops the next update, unless the read budget is spent.
@@ -86,6 +68,12 @@ impl<'a> Pass<'a> {
 
     pub(super) fn is_spent(&self) -> bool {
         self.reads >= UPDATE_READS
+    }
+
+    /// Whether an update over many units should queue its rest. It also does so after causing many
+    /// changes, so that those are processed in this pass instead of filling the stored queue.
+    pub(super) fn should_yield(&self, cx: &Context<'_>) -> bool {
+        self.is_spent() || cx.changes.len() >= CHANGES_MAX
     }
 
     pub(super) fn charge(&mut self, reads: usize) {
@@ -117,31 +105,44 @@ impl<'a> Pass<'a> {
         })
     }
 
-    /// Stores the rest of the queue, and reopens or ends the jobs that were updated.
-    pub(super) fn finish(mut self, cx: &mut Context<'_>) -> Result<Vec<Write>, StoreError> {
-        let mut deferred = Vec::new();
-        // Ending a cancelled job produces further changes, so repeat until there are none.
-        while !self.updated.is_empty() {
-            for update in std::mem::take(&mut self.queue) {
-                self.rows.job_mut(update.job).workflow.updates += u32::from(update.delays_end());
-                cx.effects.expire_at(cx.now);
-                deferred.push(Write::PushUpdate(update));
-            }
-            for job in std::mem::take(&mut self.updated) {
-                self.end_or_reopen(job, cx);
-            }
-            let changes = std::mem::take(&mut cx.changes);
-            changes.into_iter().try_for_each(|change| self.enqueue(change))?;
+    /// Reads a page of a job's rows. Returns the units that `filter` accepts, and the index of the
+    /// next page. Rows that this pass has changed or created are seen in their new state.
+    pub(super) fn page(
+        &mut self,
+        job: JobId,
+        from: u32,
+        limit: usize,
+        filter: impl Fn(&WorkUnit) -> bool,
+    ) -> Result<(Vec<UnitId>, Option<u32>), StoreError> {
+        let page = self.store.units(job, from, limit)?;
+        self.charge(page.len());
+        let next = page.last().filter(|_| page.len() == limit).map(|unit| unit.id.index + 1);
+        let stored = page.iter().filter(|unit| self.rows.unit(unit.id).is_none());
+        let cached = self.rows.units_in(job.unit(from)..job.unit(next.unwrap_or(u32::MAX)));
+        Ok((stored.chain(cached).filter(|unit| filter(unit)).map(|unit| unit.id).collect(), next))
+    }
+
+    /// Moves the rest of the queue to the store, and reopens or ends the jobs that were updated.
+    /// Returns whether there were any.
+    pub(super) fn defer(&mut self, cx: &mut Context<'_>) -> bool {
+        for update in std::mem::take(&mut self.queue) {
+            self.rows.job_mut(update.job).workflow.updates += u32::from(update.delays_end());
+            cx.effects.expire_at(cx.now);
+            self.deferred.push(Write::PushUpdate(update));
         }
+        let updated = std::mem::take(&mut self.updated);
+        updated.iter().for_each(|job| self.end_or_reopen(*job, cx));
+        !updated.is_empty()
+    }
+
+    pub(super) fn into_writes(self) -> Vec<Write> {
         let popped = (self.popped > 0).then_some(Write::PopUpdates(self.popped));
-        Ok(self.rows.into_writes().into_iter().chain(popped).chain(deferred).collect())
+        self.rows.into_writes().into_iter().chain(popped).chain(self.deferred).collect()
     }
 
     fn end_or_reopen(&mut self, id: JobId, cx: &mut Context<'_>) {
         let job = self.rows.job(id);
-        if job.counts.ended() == job.units_total
-            && (job.workflow.updates == 0 || !job.may_release())
-        {
+        if job.is_exhausted() && (job.workflow.updates == 0 || !job.may_release()) {
             end_job_if_last(&mut self.rows, id, cx);
         } else if job.state == JobState::Finished {
             let job = self.rows.job_mut(id);

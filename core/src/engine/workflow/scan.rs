@@ -4,22 +4,20 @@ use super::pass::Pass;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, UnitId};
 use crate::engine::state::context::Context;
-use crate::host::errors::one_line;
-use crate::job::manifest::dependency::{InputsHasher, Predecessor};
+use crate::job::manifest::dependency::{InputsHasher, PathsHasher, Predecessor, Wanted};
+use crate::job::manifest::output_pattern::is_pattern;
+use crate::job::manifest::paths::InputPaths;
 use crate::job::workflow::Links;
-use crate::job::{Job, JobState};
 use crate::store::StoreError;
-use crate::unit::replica::{Replica, Verdict};
-use crate::unit::{FailReason, UnitState, WorkUnit};
+use crate::unit::replica::Output;
+use crate::unit::supply::{Supply, supply};
+use crate::unit::{UnitState, WorkUnit};
 
 /// A scan that stops before this many predecessors is cheap to repeat, so it is not saved.
 const FRONTIER_MIN: u32 = 8;
 
 /// Maximum number of units whose scan position (*frontier*) is saved.
 const FRONTIERS_MAX: usize = 131_072;
-
-/// Maximum number of output names listed in an error message.
-const NAMES_MAX: usize = 5;
 
 /// The state of a unit's inputs.
 pub(super) enum Inputs {
@@ -30,13 +28,24 @@ pub(super) enum Inputs {
     },
     /// All predecessors have ended, and an input is missing for this reason.
     Missing(String),
-    /// All predecessors are done.
+    /// The unit is not needed. In a trajectory that has stopped, this is its last unit that ran.
+    Skipped(Option<u32>),
+    /// All predecessors have ended, and the unit can run.
     Ready(Box<Ready>),
 }
 
+/// The inputs that a scan has found.
 #[derive(Default)]
 pub(super) struct Ready {
-    hasher: InputsHasher,
+    contents: InputsHasher,
+    /// Hashed only if the job has named inputs, or looks up results.
+    paths: Option<PathsHasher>,
+    is_named: bool,
+    /// Tracked only if the paths depend on results or parameters.
+    taken: Option<InputPaths>,
+    missing: Option<String>,
+    is_skipped: bool,
+    is_converged: bool,
     /// Predecessors whose output was discarded.
     pub(super) discarded: Vec<UnitId>,
     /// The size of the largest input that is a blob.
@@ -46,8 +55,50 @@ pub(super) struct Ready {
 }
 
 impl Ready {
+    fn new(links: &Links) -> Self {
+        let is_named = links.dependencies.is_named();
+        let paths = links.manifest.as_ref().map(|_| PathsHasher::default());
+        let mut outputs = links.dependencies.list().iter().map(|it| (&it.output, &it.path));
+        let varies = outputs.any(|(output, path)| {
+            is_pattern(output) || path.iter().chain([output]).any(|it| it.contains('{'))
+        });
+        Self {
+            paths,
+            is_named,
+            taken: (is_named && varies).then(InputPaths::default),
+            ..Self::default()
+        }
+    }
+
+    /// The digest that the unit records, and that workers check.
     pub(super) fn digest(&self) -> Digest {
-        self.hasher.digest()
+        self.with_paths().filter(|_| self.is_named).unwrap_or_else(|| self.contents.digest())
+    }
+
+    /// The digest of the inputs' paths and contents, if the paths were hashed.
+    pub(super) fn with_paths(&self) -> Option<Digest> {
+        self.paths.as_ref().map(|paths| paths.digest(&self.contents.digest()))
+    }
+
+    fn add(&mut self, wanted: &Wanted<'_>, unit: &WorkUnit, output: &Output) {
+        self.contents.add(&output.digest, output.bytes);
+        if let Some(paths) = &mut self.paths {
+            let path = wanted.path(&output.name);
+            paths.add(path.as_deref());
+            path.inspect(|path| self.take_path(path));
+        }
+        if unit.discarded().contains(&output.name) {
+            self.discarded.push(unit.id);
+        } else if output.inline.is_none() && output.bytes > self.largest_bytes {
+            self.largest_bytes = output.bytes;
+            self.largest_hosts = unit.valid_votes().map(|it| it.host).collect();
+        }
+    }
+
+    fn take_path(&mut self, path: &str) {
+        if let Some(Err(error)) = self.taken.as_mut().map(|taken| taken.add(path)) {
+            self.missing.get_or_insert_with(|| format!("it cannot get its inputs: {error}"));
+        }
     }
 }
 
@@ -60,23 +111,36 @@ pub(super) fn inputs(
 ) -> Result<Inputs, StoreError> {
     let links = pass.links(id.job)?;
     let mut skip = cx.frontiers.remove(&id).unwrap_or(0);
-    loop {
-        let (mut ready, mut missing) = (Ready::default(), None);
+    let generation_units = links.dependencies.generation_units();
+    let before = generation_units.and_then(|units| id.index.checked_sub(units));
+    if let Some(before) = before.filter(|_| links.dependencies.is_named()) {
+        let state = pass.peek(id.job.unit(before), |unit, _| unit.map(|it| it.state.clone()))?;
+        if let Some(UnitState::Skipped { last }) = state {
+            return Ok(Inputs::Skipped(last));
+        }
+    }
+    let mut ready = loop {
+        let mut ready = Ready::new(&links);
         for (position, input) in (skip..).zip(links.dependencies.predecessors_from(id.index, skip))
         {
-            match read(pass, &links, input, &mut ready)? {
-                Input::Output => {}
-                Input::Missing(message) => missing = missing.or(Some(message)),
-                Input::Pending { has_result } => {
-                    save_frontier(id, position, cx);
-                    return Ok(Inputs::Pending { has_result });
-                }
+            if let Some(has_result) = read(pass, &links, input, &mut ready)? {
+                save_frontier(id, position, cx);
+                return Ok(Inputs::Pending { has_result });
             }
         }
         if std::mem::take(&mut skip) == 0 {
-            return Ok(missing.map_or_else(|| Inputs::Ready(Box::new(ready)), Inputs::Missing));
+            break ready;
         }
-    }
+    };
+    let own = links.manifest.as_ref().filter(|_| ready.taken.is_some());
+    let own = own.and_then(|manifest| manifest.unit(id.index)).into_iter();
+    own.flat_map(|unit| unit.inputs).for_each(|(path, _)| ready.take_path(&path));
+    Ok(match ready.missing.take() {
+        _ if ready.is_converged => Inputs::Skipped(before),
+        _ if ready.is_skipped => Inputs::Skipped(None),
+        Some(message) => Inputs::Missing(message),
+        None => Inputs::Ready(Box::new(ready)),
+    })
 }
 
 fn save_frontier(id: UnitId, position: u32, cx: &mut Context<'_>) {
@@ -88,67 +152,34 @@ fn save_frontier(id: UnitId, position: u32, cx: &mut Context<'_>) {
     }
 }
 
-enum Input {
-    Output,
-    Missing(String),
-    Pending { has_result: bool },
-}
-
+/// Adds what one predecessor supplies. If it has not ended, returns whether it has a result.
 fn read(
     pass: &mut Pass<'_>,
     links: &Links,
     input: Predecessor,
     ready: &mut Ready,
-) -> Result<Input, StoreError> {
-    let id = links.jobs[input.dependency].unit(input.unit);
-    let name = &links.dependencies.list()[input.dependency].output;
-    pass.peek(id, |unit, rows| {
-        let job = rows.job(id.job);
-        match unit.map(|unit| (unit, &unit.state)) {
-            Some((unit, UnitState::Done { .. })) if is_verified(job) => {
-                add_input(unit, name, ready)
-            }
-            Some((_, UnitState::Failed { reason: FailReason::Input { message } })) => {
-                Input::Missing(message.clone())
-            }
-            Some((_, UnitState::Failed { reason })) => Input::Missing(format!(
-                "it depends on unit {id}, which failed: {}",
-                one_line(&reason.stored_text())
-            )),
-            _ if job.state == JobState::Cancelled => Input::Missing(cancelled_message(id)),
-            _ => Input::Pending { has_result: unit.and_then(WorkUnit::result).is_some() },
-        }
-    })
-}
-
-/// The error bound of a job with a confidence holds only once its audits are over.
-fn is_verified(job: &Job) -> bool {
-    job.policy.confidence.is_none() || job.state == JobState::Finished
-}
-
-/// The failure message for a unit that depends on a cancelled job.
-pub(super) fn cancelled_message(predecessor: UnitId) -> String {
-    let job = predecessor.job;
-    format!("it depends on job {job}, which was cancelled; `manyhands retry {job}` resumes both")
-}
-
-fn add_input(unit: &WorkUnit, name: &str, ready: &mut Ready) -> Input {
-    let Some(output) = unit.output(name) else {
-        let names = unit.result().into_iter().flat_map(Replica::outputs).take(NAMES_MAX);
-        let names: Vec<String> = names.map(|it| format!("`{}`", it.name)).collect();
-        let names = if names.is_empty() { "nothing".to_owned() } else { names.join(", ") };
-        return Input::Missing(format!(
-            "it depends on `{name}` of unit {}, which did not write that file; it wrote {names}",
-            unit.id
-        ));
-    };
-    ready.hasher.add(&output.digest, output.bytes);
-    if unit.discarded().iter().any(|it| it == name) {
-        ready.discarded.push(unit.id);
-    } else if output.inline.is_none() && output.bytes > ready.largest_bytes {
-        let valid = unit.voters().filter(|it| it.verdict() == Some(Verdict::Valid));
-        ready.largest_bytes = output.bytes;
-        ready.largest_hosts = valid.map(|it| it.host).collect();
+) -> Result<Option<bool>, StoreError> {
+    let (job, wanted) = (links.jobs[input.dependency], links.dependencies.wanted(input));
+    let mut index = input.unit;
+    if wanted.dependency.reads_last_generation() {
+        let stand_in = pass.peek(job.unit(index), |unit, _| unit?.stand_in(&wanted))?;
+        index = stand_in.unwrap_or(index);
     }
-    Input::Output
+    pass.peek(job.unit(index), |unit, rows| {
+        let job = rows.job(job);
+        match supply(&wanted, job, index, unit) {
+            Supply::Pending { has_result } => return Some(has_result),
+            Supply::Files(files) => {
+                unit.inspect(|unit| files.iter().for_each(|it| ready.add(&wanted, unit, it)));
+            }
+            Supply::Gap(_) => {}
+            Supply::Skip => ready.is_skipped = true,
+            Supply::Missing(message) => drop(ready.missing.get_or_insert(message)),
+        }
+        let convergence =
+            job.workflow.convergence().filter(|_| wanted.dependency.source().is_none());
+        ready.is_converged |=
+            convergence.zip(unit).is_some_and(|(output, unit)| unit.wrote(output));
+        None
+    })
 }

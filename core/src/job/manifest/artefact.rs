@@ -46,7 +46,7 @@ pub struct Input {
 pub enum Source {
     /// One blob that all units read.
     Fixed(Artefact),
-    /// The unit's value on the axis of that name, whose values are artefacts.
+    /// The unit's file on the axis or in the table column of that name. An empty cell gives none.
     Axis(String),
 }
 

@@ -1,8 +1,7 @@
 //! One dimension of a job's grid.
 
-use std::collections::BTreeMap;
-
 use super::artefact::Artefact;
+use super::parameters::{Parameters, is_same_name, placeholders};
 use super::table::Table;
 
 /// A named parameter and the values that it takes.
@@ -35,6 +34,46 @@ pub enum Values {
 }
 
 impl Axis {
+    /// The number of its values, or `u32::MAX` if there are more.
+    #[must_use]
+    pub fn length(&self) -> u32 {
+        u32::try_from(self.values.count()).unwrap_or(u32::MAX)
+    }
+
+    /// Whether `name` is the axis's name, or that of one of its columns in any letter case.
+    #[must_use]
+    pub fn defines(&self, name: &str) -> bool {
+        let is_table = matches!(self.values, Values::Table(_));
+        self.name == name || is_table && self.titles().any(|title| is_same_name(title, name))
+    }
+
+    /// Whether `text` has a placeholder for one of the axis's parameters.
+    #[must_use]
+    pub fn is_mentioned(&self, text: &str) -> bool {
+        placeholders(text).any(|name| self.defines(name))
+    }
+
+    /// The file that the parameter `name` has at `position`, if it has one.
+    pub(super) fn file(&self, name: &str, position: u64) -> Option<&Artefact> {
+        match &self.values {
+            Values::Table(table) => table.file(name, position),
+            values @ (Values::List(_) | Values::Range { .. } | Values::Files(_)) => {
+                values.artefact(position).filter(|_| self.name == name)
+            }
+        }
+    }
+
+    /// The same axis with names in place of files.
+    #[must_use]
+    pub fn without_files(&self) -> Self {
+        let values = match &self.values {
+            Values::Files(files) => Values::List(files.iter().map(|it| it.name.clone()).collect()),
+            Values::Table(table) => Values::Table(table.without_files()),
+            values @ (Values::List(_) | Values::Range { .. }) => values.clone(),
+        };
+        Self { name: self.name.clone(), values }
+    }
+
     /// The parameter names that the axis defines: its own name, or its table's column names.
     pub fn titles(&self) -> impl Iterator<Item = &str> {
         let (axis_name, columns) = match &self.values {
@@ -74,22 +113,25 @@ impl Values {
     }
 
     pub(super) fn mean_file_bytes(&self) -> u64 {
-        let sum = self.files().iter().fold(0_u64, |sum, file| sum.saturating_add(file.bytes));
+        let sum = self.files().fold(0_u64, |sum, file| sum.saturating_add(file.bytes));
         sum / self.count().max(1)
     }
 
     /// The artefact at `position`, if these are artefacts.
     #[must_use]
     pub fn artefact(&self, position: u64) -> Option<&Artefact> {
-        self.files().get(usize::try_from(position).ok()?)
+        let Self::Files(files) = self else { return None };
+        files.get(usize::try_from(position).ok()?)
     }
 
-    /// The files on this axis; empty if its values are not files.
-    pub(super) fn files(&self) -> &[Artefact] {
-        match self {
-            Self::Files(files) => files,
-            Self::List(_) | Self::Range { .. } | Self::Table(_) => &[],
-        }
+    /// The files on this axis, or in its table's columns.
+    pub fn files(&self) -> impl Iterator<Item = &Artefact> {
+        let (listed, table) = match self {
+            Self::Files(files) => (files.as_slice(), None),
+            Self::Table(table) => ([].as_slice(), Some(table)),
+            Self::List(_) | Self::Range { .. } => ([].as_slice(), None),
+        };
+        listed.iter().chain(table.into_iter().flat_map(|it| it.files().values().flatten()))
     }
 }
 
@@ -103,8 +145,8 @@ fn range_count(start: i64, end: i64, step: i64) -> u64 {
 }
 
 /// The placeholder values: one for each axis and each table column.
-pub(super) fn texts<'a>(grid: &[(&'a Axis, u64)]) -> BTreeMap<&'a str, String> {
-    let mut texts = BTreeMap::new();
+pub(crate) fn texts<'a>(grid: &[(&'a Axis, u64)]) -> Parameters<'a> {
+    let mut texts = Parameters::new();
     for (axis, position) in grid {
         if let Values::Table(table) = &axis.values {
             let cells = table.row(*position).map(str::to_owned);
@@ -117,7 +159,7 @@ pub(super) fn texts<'a>(grid: &[(&'a Axis, u64)]) -> BTreeMap<&'a str, String> {
 
 /// The position of unit `index` on each axis: its digits in the mixed radix of the axes' lengths,
 /// the last axis being the fastest.
-pub(super) fn positions<'a>(
+pub(crate) fn positions<'a>(
     axes: impl IntoIterator<Item = &'a Axis, IntoIter: DoubleEndedIterator>,
     index: u32,
 ) -> Vec<(&'a Axis, u64)> {

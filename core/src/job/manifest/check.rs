@@ -5,11 +5,13 @@ use std::collections::BTreeSet;
 use super::artefact::Source;
 use super::axis::{Axis, Values};
 use super::draft::Draft;
-use super::error::ManifestError;
-use super::output_pattern::STDOUT;
+use super::error::{ManifestError, StageError};
+use super::output_pattern::{STDOUT, may_overlap};
+use super::parameters::replace;
 use super::profile;
+use super::stop::Stop;
 use super::table::Table;
-use super::template::Template;
+use super::template::{INPUT_PREFIX, Template};
 use crate::base::limits::{
     ARG_BYTES_MAX, ARGS_MAX, AXES_MAX, AXIS_VALUE_BYTES_MAX, AXIS_VALUES_MAX, COLUMNS_MAX,
     DESCRIPTION_BYTES_MAX, ENV_MAX, INPUTS_MAX, MEMORY_BYTES_MAX, MODULE_BYTES_MAX, NAME_BYTES_MAX,
@@ -32,7 +34,7 @@ pub(super) fn plain_fields(draft: &Draft) -> Result<(), ManifestError> {
 }
 
 /// Checks the axes, and returns the number of units.
-pub(super) fn grid(axes: &[Axis]) -> Result<u32, ManifestError> {
+pub(crate) fn grid(axes: &[Axis]) -> Result<u32, ManifestError> {
     count("axes", axes.len(), AXES_MAX)?;
     let mut seen = BTreeSet::new();
     let mut units: u128 = 1;
@@ -65,8 +67,9 @@ const NAMES_SHOWN: usize = 12;
 
 /// Parses the arguments, and checks that the axes that they refer to exist.
 pub(super) fn args(draft: &Draft) -> Result<Vec<Template>, ManifestError> {
+    let lists_max = usize::from(draft.app.profile >= profile::PIPELINE);
     let args = draft.args.iter().enumerate();
-    args.map(|(at, text)| template(format!("args[{at}]"), text, &draft.axes)).collect()
+    args.map(|(at, text)| parse(format!("args[{at}]"), text, &draft.axes, lists_max)).collect()
 }
 
 /// Parses and checks the environment variables.
@@ -88,6 +91,16 @@ pub(super) fn template(
     text: &str,
     axes: &[Axis],
 ) -> Result<Template, ManifestError> {
+    parse(field, text, axes, 0)
+}
+
+/// `lists_max` is the number of `{input:…}` placeholders that are allowed.
+fn parse(
+    field: String,
+    text: &str,
+    axes: &[Axis],
+    lists_max: usize,
+) -> Result<Template, ManifestError> {
     length(&field, text, ARG_BYTES_MAX)?;
     if text.contains('\0') {
         return Err(ManifestError::Control { field });
@@ -99,7 +112,12 @@ pub(super) fn template(
     let is_known = |name: &str| {
         axes.iter().any(|axis| axis.name == name || columns(axis).any(|column| column == name))
     };
-    let unknown = template.axes().find(|name| !is_known(name)).map(str::to_owned);
+    let (lists, unknown): (Vec<&str>, Vec<&str>) = template
+        .axes()
+        .filter(|name| !is_known(name))
+        .partition(|name| lists_max > 0 && name.starts_with(INPUT_PREFIX));
+    count(&format!("{field}: the list of `{{input:…}}` placeholders"), lists.len(), lists_max)?;
+    let unknown = unknown.first().map(|name| (*name).to_owned());
     match unknown {
         Some(axis) => {
             let known = list_names(axes.iter().flat_map(Axis::titles));
@@ -111,11 +129,49 @@ pub(super) fn template(
 
 /// Checks that the draft's sandbox profile supports all features that it uses.
 pub(super) fn profile(draft: &Draft) -> Result<(), ManifestError> {
-    let (profile, needed) = (draft.app.profile, profile::WORKING_FOLDER);
-    match profile::need(draft) {
-        Some(need) if profile < needed => Err(ManifestError::Profile { profile, need, needed }),
-        Some(_) | None => Ok(()),
+    if let Some(need) = profile::need(draft) {
+        has_profile(draft, profile::WORKING_FOLDER, need)?;
     }
+    match profile::has_table_files(draft) {
+        true => has_profile(draft, profile::PIPELINE, "files in a table"),
+        false => Ok(()),
+    }
+}
+
+/// Checks that the draft has at least the profile that a feature needs.
+pub(super) fn has_profile(
+    draft: &Draft,
+    needed: u32,
+    need: &'static str,
+) -> Result<(), ManifestError> {
+    let profile = draft.app.profile;
+    if profile < needed { Err(ManifestError::Profile { profile, need, needed }) } else { Ok(()) }
+}
+
+/// Checks the conditions that stop a job.
+pub(super) fn stop(stop: &Stop, draft: &Draft) -> Result<(), ManifestError> {
+    if stop.is_empty() {
+        return Ok(());
+    }
+    has_profile(draft, profile::PIPELINE, "`stop`")?;
+    if draft.policy.confidence.is_some() {
+        return Err(StageError::StopWithConfidence.into());
+    }
+    if let Some(failures) = stop.failures {
+        bounds("stop.failures", failures.into(), 1, UNITS_MAX.into())?;
+    }
+    let Some(output) = &stop.output else { return Ok(()) };
+    paths("stop.output", [output.as_str()].into_iter(), &[])?;
+    let is_kept = |it: &String| may_overlap(&wildcards(it, &draft.axes), output);
+    match output == STDOUT || draft.outputs.iter().any(is_kept) {
+        true => Ok(()),
+        false => Err(StageError::StopOutput(output.clone()).into()),
+    }
+}
+
+/// Replaces the placeholders for these axes by `*`.
+pub(crate) fn wildcards(text: &str, axes: &[Axis]) -> String {
+    replace(text, |name| axes.iter().any(|axis| axis.defines(name)).then_some("*")).into_owned()
 }
 
 /// Checks that every input and the standard input can be found for every unit.
@@ -149,13 +205,15 @@ pub(super) fn source(field: &str, source: &Source, axes: &[Axis]) -> Result<(), 
         Source::Axis(name) => name,
     };
     let (field, axis) = (field.to_owned(), name.clone());
-    match axes.iter().find(|axis| axis.name == *name).map(|axis| &axis.values) {
+    let has_name = |axis: &&Axis| axis.name == *name || columns(axis).any(|it| it == name);
+    match axes.iter().find(has_name).map(|axis| &axis.values) {
         Some(Values::Files(_)) => Ok(()),
+        Some(Values::Table(table)) if table.files().contains_key(name) => Ok(()),
         Some(Values::List(_) | Values::Range { .. } | Values::Table(_)) => {
             Err(ManifestError::NoFiles { field, axis })
         }
         None => {
-            let known = list_names(axes.iter().map(|axis| axis.name.as_str()));
+            let known = list_names(axes.iter().flat_map(Axis::titles));
             Err(ManifestError::UnknownAxis { field, axis, known })
         }
     }
@@ -167,7 +225,7 @@ pub(super) fn private_count(inputs: usize) -> Result<(), ManifestError> {
 }
 
 /// Lists the available names for an error message.
-fn list_names<'a>(names: impl Iterator<Item = &'a str>) -> String {
+pub(crate) fn list_names<'a>(names: impl Iterator<Item = &'a str>) -> String {
     let names: Vec<String> = names
         .filter(|name| !name.is_empty())
         .take(NAMES_SHOWN)
@@ -192,6 +250,7 @@ fn values(axis: &Axis) -> Result<(), ManifestError> {
         }
         Values::Table(table) => {
             titles(table)?;
+            table_files(&field, table)?;
             Box::new(table.cells().split_terminator('\0'))
         }
         Values::Range { .. } => return Ok(()),
@@ -208,6 +267,19 @@ fn values(axis: &Axis) -> Result<(), ManifestError> {
 fn titles(table: &Table) -> Result<(), ManifestError> {
     count("columns", table.columns().len(), COLUMNS_MAX)?;
     table.columns().iter().try_for_each(|column| name("a column's name", column))
+}
+
+/// Checks that every cell in a column of files is empty or names one of them.
+fn table_files(field: &str, table: &Table) -> Result<(), ManifestError> {
+    for (column, files) in table.files() {
+        count(field, files.len(), AXIS_VALUES_MAX)?;
+        let has_file =
+            |row| table.cell(column, row) == Some("") || table.file(column, row).is_some();
+        if !(0..table.count()).all(has_file) {
+            return Err(ManifestError::NoFiles { field: field.to_owned(), axis: column.clone() });
+        }
+    }
+    Ok(())
 }
 
 pub(super) fn paths<'a>(

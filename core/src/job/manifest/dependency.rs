@@ -3,12 +3,15 @@
 mod check;
 mod declared;
 mod edges;
+mod files;
 mod graph;
+mod join;
 #[cfg(test)]
 mod tests;
 
 pub(super) use self::check::against_draft;
-pub use self::declared::{AxisMatch, Dependency, Origin, Selection};
+pub use self::declared::{AxisMatch, Dependency, IfMissing, Origin, Selection};
+pub use self::files::Wanted;
 pub use self::graph::{Dependencies, Predecessor};
 pub use super::error::DependencyError;
 use crate::base::digest::Digest;
@@ -33,6 +36,30 @@ impl InputsHasher {
     #[must_use]
     pub fn digest(&self) -> Digest {
         Digest(self.0.finalize().into())
+    }
+}
+
+/// One digest over the paths of those inputs.
+#[derive(Clone, Debug)]
+pub struct PathsHasher(blake3::Hasher);
+
+impl Default for PathsHasher {
+    fn default() -> Self {
+        Self(blake3::Hasher::new_derive_key("manyhands 2027 paths of a dependent unit v1"))
+    }
+}
+
+impl PathsHasher {
+    /// Adds the next input's path; `None` for the standard input.
+    pub fn add(&mut self, path: Option<&str>) {
+        let path = path.unwrap_or_default();
+        self.0.update(&(path.len() as u64).to_le_bytes()).update(path.as_bytes());
+    }
+
+    /// The digest of [named](Dependencies::is_named) inputs, given that of their contents.
+    #[must_use]
+    pub fn digest(&self, contents: &Digest) -> Digest {
+        Digest(self.0.clone().update(contents.as_bytes()).finalize().into())
     }
 }
 

@@ -43,7 +43,8 @@ impl Draft {
     pub(super) fn file_axis(&self, units_total: u32) -> Option<FileAxis> {
         let is_read = |axis: &Axis| {
             let mut sources = self.inputs.iter().map(|input| &input.source).chain(&self.stdin);
-            sources.any(|source| matches!(source, Source::Axis(name) if *name == axis.name))
+            let is_title = |name: &str| axis.titles().any(|title| title == name);
+            sources.any(|source| matches!(source, Source::Axis(name) if is_title(name)))
         };
         let (mut stride, mut best) = (1_u64, None);
         for axis in self.axes.iter().rev() {

@@ -133,6 +133,9 @@ pub enum ManifestError {
     /// An input from other units is invalid.
     #[error(transparent)]
     Dependency(#[from] DependencyError),
+    /// A stage cannot work as it is written.
+    #[error(transparent)]
+    Stage(#[from] StageError),
     /// A policy setting is out of range.
     #[error(transparent)]
     Policy(#[from] PolicyError),
@@ -179,7 +182,7 @@ pub enum DependencyError {
     #[error("an input reads {0:?} from the previous generation, but `outputs` does not list it")]
     NotKept(String),
     /// Several files would be the standard input.
-    #[error("stdin is one file, so it cannot gather the outputs of several units")]
+    #[error("stdin is one file, so it cannot gather the outputs of several units, or a folder")]
     GatheredStdin,
     /// No error bound is known for dependent units.
     #[error(
@@ -187,4 +190,79 @@ pub enum DependencyError {
          undetected error would spread to all later units; use `quorum.size` instead"
     )]
     Confidence,
+}
+
+/// Why a stage cannot work. Keys are those of the job file.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum StageError {
+    /// A unit finds no predecessor, or several for an input that takes one.
+    #[error("input: the unit with {unit} {}", match .found {
+        0 => "has no matching unit to read; correct `at` or `group_by`, or set `optional = true`",
+        _ => "matches several units; make their values distinct, or read them with `gather`",
+    })]
+    Match {
+        /// The unit's parameters.
+        unit: String,
+        /// The number of its predecessors.
+        found: u32,
+    },
+    /// A unit names a predecessor that does not exist.
+    #[error(
+        "input.at: the unit with {unit} refers to {name} = {value:?}, which no unit has; correct \
+         the value, or leave it empty"
+    )]
+    Reference {
+        /// The unit's parameters.
+        unit: String,
+        /// The predecessor's parameter.
+        name: String,
+        /// Its value.
+        value: String,
+    },
+    /// The stage has no unit for a source's unit with these parameters.
+    #[error(
+        "input: no unit would read the one with {0}, because the other inputs lack these values; \
+         to match only some parameters or units, name those parameters in `at`, as in \
+         `at = {{ sample = \"{{sample}}\" }}`"
+    )]
+    Unread(String),
+    /// An input depends on which value of this axis the last generation has.
+    #[error(
+        "input: the stage that is read may stop early, so its last value of {0:?} is unknown; read \
+         it with `at = {{ {0} = \"last\" }}`, and without `{{{0}}}` in `output` and `path`"
+    )]
+    LastGeneration(String),
+    /// A unit reads an output that its predecessor does not keep.
+    #[error("input.output: a unit would read {output:?}, but its source keeps only {kept}")]
+    NotWritten {
+        /// The output.
+        output: String,
+        /// The predecessor's outputs.
+        kept: String,
+    },
+    /// A list of inputs in an argument is always empty.
+    #[error("args: `{{input:{0}}}` matches no input's path")]
+    NoSuchInput(String),
+    /// The output that would stop a job is not kept.
+    #[error("stop.output: {0:?} must be listed in `outputs`, or be \"stdout\"")]
+    StopOutput(String),
+    /// Results under a confidence are verified only at the job's end.
+    #[error(
+        "`stop` cannot be used with `confidence`, which verifies results only when all units have \
+         ended; use `quorum.size` instead"
+    )]
+    StopWithConfidence,
+    /// Keys are combined in a way that has no meaning.
+    #[error("{0}")]
+    Unsupported(&'static str),
+    /// A name in `optional` or `temporary`, or a column, does not fit the rest of the stage.
+    #[error("{key}: {name:?} {problem}")]
+    Entry {
+        /// The key.
+        key: &'static str,
+        /// The entry.
+        name: String,
+        /// What is wrong with it.
+        problem: String,
+    },
 }

@@ -33,6 +33,35 @@ pub fn is_pattern(pattern: &str) -> bool {
     pattern.contains(['*', '?'])
 }
 
+/// The leading folders of `pattern` that have no wildcards, without a final slash.
+#[must_use]
+pub fn folder(pattern: &str) -> &str {
+    let fixed = &pattern[..pattern.find(['*', '?']).unwrap_or(pattern.len())];
+    &fixed[..fixed.rfind('/').unwrap_or(0)]
+}
+
+/// A file name that `pattern` matches.
+#[must_use]
+pub fn example(pattern: &str) -> String {
+    pattern.replace("**", "x").replace(['*', '?'], "x")
+}
+
+/// Whether some file may match both. Between its wildcards, a pattern is assumed to match anything.
+#[must_use]
+pub fn may_overlap(a: &str, b: &str) -> bool {
+    if matches(a, &example(b)) || matches(b, &example(a)) {
+        return true;
+    }
+    let ends = |text| {
+        let mut parts = str::split(text, ['*', '?']);
+        parts.next().zip(parts.next_back())
+    };
+    ends(a).zip(ends(b)).is_some_and(|((a_start, a_end), (b_start, b_end))| {
+        (a_start.starts_with(b_start) || b_start.starts_with(a_start))
+            && (a_end.ends_with(b_end) || b_end.ends_with(a_end))
+    })
+}
+
 /// Matches one path component against a glob. Only the last `*` backtracks, which keeps this fast.
 fn glob_matches(part: &str, name: &str) -> bool {
     let (part, name): (Vec<char>, Vec<char>) = (part.chars().collect(), name.chars().collect());
@@ -91,6 +120,26 @@ mod tests {
             ("größe?", "größen", true),
         ] {
             assert_eq!(matches(pattern, path), is_match, "{pattern} for {path}");
+        }
+    }
+
+    #[test]
+    fn folder_ends_before_the_first_wildcard() {
+        let folders = ["index/**", "a/b/c-*/d", "*.fq", "a/file"].map(folder);
+        assert_eq!(folders, ["index", "a/b", "", "a"]);
+    }
+
+    #[test]
+    fn patterns_overlap_unless_their_ends_differ() {
+        for (a, b, expected) in [
+            ("*.fq", "reads_*", true),
+            ("index", "index/*.bwt", true),
+            ("part-1", "part-*", true),
+            ("*.fq", "*.bam", false),
+            ("a/**", "b/**", false),
+            ("hits.csv", "*.txt", false),
+        ] {
+            assert_eq!([may_overlap(a, b), may_overlap(b, a)], [expected; 2], "{a} and {b}");
         }
     }
 

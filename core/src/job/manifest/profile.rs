@@ -6,6 +6,7 @@
 use super::axis::Values;
 use super::draft::Draft;
 use super::output_pattern::is_pattern;
+use super::template::Template;
 
 /// The first released profile: `/in`, `/out` and `/tmp`, and no environment variables.
 pub const FIRST: u32 = 2;
@@ -17,6 +18,9 @@ pub use WORKING_FOLDER as FURNISHED;
 pub const SEEDED: u32 = 4;
 /// Adds inputs that are outputs of other units.
 pub const DEPENDENT: u32 = 5;
+/// Adds [named inputs](super::Dependencies::is_named), files in tables, lists of inputs in
+/// arguments, placeholders in paths, and conditions that stop a job.
+pub const PIPELINE: u32 = 6;
 
 /// The first profile's limit on a unit's inputs, and on its outputs including standard output.
 pub const INPUTS_FIRST_MAX: usize = 64;
@@ -42,4 +46,24 @@ pub fn need(draft: &Draft) -> Option<&'static str> {
         (draft.app.module_bytes > MODULE_BYTES_FIRST_MAX, "a program larger than 64 MiB"),
     ];
     needs.into_iter().find_map(|(is_needed, feature)| is_needed.then_some(feature))
+}
+
+/// Whether the draft's texts have a meaning that they get only in [`PIPELINE`].
+#[must_use]
+pub fn has_pipeline_placeholders(draft: &Draft) -> bool {
+    let is_parameter = |name: &str| draft.axes.iter().any(|axis| axis.defines(name));
+    let lists_inputs =
+        |arg: Template| arg.input_patterns().next().is_some() && !arg.axes().all(is_parameter);
+    let mut paths = draft.outputs.iter().chain(draft.inputs.iter().map(|input| &input.path));
+    paths.any(|path| draft.axes.iter().any(|axis| axis.is_mentioned(path)))
+        || draft.args.iter().filter_map(|arg| Template::parse(arg).ok()).any(lists_inputs)
+}
+
+/// Whether a table's cells name files, which needs [`PIPELINE`].
+#[must_use]
+pub fn has_table_files(draft: &Draft) -> bool {
+    draft
+        .axes
+        .iter()
+        .any(|it| matches!(&it.values, Values::Table(table) if !table.files().is_empty()))
 }

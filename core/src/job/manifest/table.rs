@@ -1,5 +1,9 @@
 //! A table as an axis: each row is one value, and each column is a named parameter.
 
+use std::collections::BTreeMap;
+
+use super::artefact::Artefact;
+
 /// Rows of a table, with a text in each column.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Table {
@@ -7,6 +11,8 @@ pub struct Table {
     cells: String,
     /// Where each row begins in `cells`.
     rows: Vec<u32>,
+    /// For each column whose cells name files: those files, sorted by name.
+    files: BTreeMap<String, Vec<Artefact>>,
 }
 
 /// Why a table is invalid.
@@ -38,8 +44,41 @@ impl Table {
         let starts = std::iter::once(0).chain(ends.map(|(at, _)| at + 1));
         let mut rows: Vec<u32> = starts.step_by(columns.len()).collect();
         // The last offset is the end of the last complete row.
-        let is_complete = rows.pop() == Some(length);
-        if is_complete { Ok(Self { columns, cells, rows }) } else { Err(TableError::Ragged) }
+        if rows.pop() != Some(length) {
+            return Err(TableError::Ragged);
+        }
+        Ok(Self { columns, cells, rows, files: BTreeMap::new() })
+    }
+
+    /// Sets the files that the cells of a column name.
+    pub fn set_files(&mut self, column: String, mut files: Vec<Artefact>) {
+        files.sort_by(|a, b| a.name.cmp(&b.name));
+        files.dedup_by(|a, b| a.name == b.name);
+        self.files.insert(column, files);
+    }
+
+    /// The files of each column that has any, sorted by name.
+    #[must_use]
+    pub fn files(&self) -> &BTreeMap<String, Vec<Artefact>> {
+        &self.files
+    }
+
+    /// The file that a column names in the row at `position`.
+    #[must_use]
+    pub fn file(&self, column: &str, position: u64) -> Option<&Artefact> {
+        let (files, name) = (self.files.get(column)?, self.cell(column, position)?);
+        files.get(files.binary_search_by(|file| file.name.as_str().cmp(name)).ok()?)
+    }
+
+    /// The cell of a column in the row at `position`.
+    #[must_use]
+    pub fn cell(&self, column: &str, position: u64) -> Option<&str> {
+        self.row(position).nth(self.columns.iter().position(|it| it == column)?)
+    }
+
+    pub(super) fn without_files(&self) -> Self {
+        let (columns, cells, rows) = (self.columns.clone(), self.cells.clone(), self.rows.clone());
+        Self { columns, cells, rows, files: BTreeMap::new() }
     }
 
     /// The column names.

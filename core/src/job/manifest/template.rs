@@ -2,6 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use super::output_pattern;
+
+/// Starts the name of a placeholder that stands for input files, as in `{input:reads/*.fq}`.
+pub const INPUT_PREFIX: &str = "input:";
+
 /// An argument in which `{axis}` stands for the unit's value on that axis.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Template {
@@ -63,6 +68,34 @@ impl Template {
         })
     }
 
+    /// The patterns of its `{input:…}` placeholders.
+    pub fn input_patterns(&self) -> impl Iterator<Item = &str> {
+        self.axes().filter_map(|name| name.strip_prefix(INPUT_PREFIX))
+    }
+
+    /// Splits an argument at its `{input:…}` placeholder. Returns the filled text before it, the
+    /// pattern, and the filled text after it.
+    pub(super) fn around_input(&self, values: &BTreeMap<&str, String>) -> Option<[String; 3]> {
+        let (at, pattern) = self.parts.iter().enumerate().find_map(|(at, part)| match part {
+            Part::Axis(name) if !values.contains_key(name.as_str()) => {
+                Some((at, name.strip_prefix(INPUT_PREFIX)?))
+            }
+            Part::Axis(_) | Part::Text(_) => None,
+        })?;
+        let fill = |parts: &[Part]| Self { parts: parts.to_vec() }.fill(values);
+        let pattern = pattern.trim_end_matches('/').to_owned();
+        Some([fill(&self.parts[..at]), pattern, fill(&self.parts[at + 1..])])
+    }
+
+    /// The arguments that it stands for: one, or one for each of the `inputs` that it lists.
+    pub(super) fn expand(&self, values: &BTreeMap<&str, String>, inputs: &[&str]) -> Vec<String> {
+        let Some([before, pattern, after]) = self.around_input(values) else {
+            return vec![self.fill(values)];
+        };
+        let listed = inputs.iter().filter(|path| output_pattern::matches(&pattern, path));
+        listed.map(|path| format!("{before}{path}{after}")).collect()
+    }
+
     /// Fills in the placeholders. A missing value, which validation rules out, becomes an empty
     /// string.
     #[must_use]
@@ -92,6 +125,17 @@ mod tests {
         check("{p}{q}", "317");
         check("{{p}}", "{p}");
         check("{{{p}}}", "{31}");
+    }
+
+    #[test]
+    fn input_placeholder_repeats_its_argument_for_each_file() {
+        let values = BTreeMap::from([("p", "{input:all}".to_owned())]);
+        let inputs = ["all/1/a.bam", "ref.fa", "all/0/a.bam", "all/0/a.bai"];
+        let expand = |text| Template::parse(text).unwrap().expand(&values, &inputs);
+        assert_eq!(expand("-I={input:all/*/*.bam}"), ["-I=all/1/a.bam", "-I=all/0/a.bam"]);
+        assert_eq!(expand("{input:all/}").len(), 3);
+        assert_eq!(expand("{input:absent}"), [""; 0]);
+        assert_eq!([expand("{p}"), expand("{{input:all}}")], [["{input:all}"]; 2]);
     }
 
     #[test]

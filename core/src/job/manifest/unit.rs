@@ -1,11 +1,14 @@
 //! Derives the specification of one unit from a manifest.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use super::artefact::{Artefact, Source};
+use super::artefact::{Artefact, Input, Source};
 use super::axis::{Axis, positions, texts};
 use super::dependency::Dependencies;
 use super::draft::Draft;
+use super::parameters::{self, Parameters};
+use super::profile;
 use super::template::Template;
 use crate::base::digest::Digest;
 use crate::job::private::Salt;
@@ -23,8 +26,12 @@ pub struct UnitSpec {
     pub env: Vec<(String, String)>,
     /// Paths under `/in`, each with its blob.
     pub inputs: Vec<(String, Artefact)>,
+    /// For the first of `inputs`: whether all units have that file at that path.
+    pub is_common: Vec<bool>,
     /// The standard input, if it is not empty.
     pub stdin: Option<Artefact>,
+    /// The patterns of the outputs to keep, with their placeholders filled.
+    pub outputs: Vec<String>,
 }
 
 impl UnitSpec {
@@ -50,41 +57,81 @@ pub fn unit_seed(manifest: &Digest, index: u32) -> [u8; 32] {
     hasher.finalize().into()
 }
 
-/// Builds the specification of unit `index`, which must exist.
-pub(super) fn spec(
-    draft: &Draft,
-    args: &[Template],
-    env: &[(String, Template)],
-    dependencies: &Dependencies,
-    index: u32,
-) -> UnitSpec {
-    let grid = positions(&draft.axes, index);
-    let texts: BTreeMap<&str, String> = texts(&grid);
-    let artefact = |source: &Source| match source {
-        Source::Fixed(artefact) => Some(artefact.clone()),
-        Source::Axis(name) => {
-            let (axis, position) = grid.iter().find(|(axis, _)| axis.name == *name)?;
-            axis.values.artefact(*position).cloned()
-        }
-    };
-    let inputs = draft.inputs.iter();
-    let env = env.iter().map(|(name, value)| (name.clone(), value.fill(&texts)));
-    let mut unit = UnitSpec {
-        index,
-        args: args.iter().map(|template| template.fill(&texts)).collect(),
-        env: env.collect(),
-        inputs: inputs.filter_map(|i| Some((i.path.clone(), artefact(&i.source)?))).collect(),
-        stdin: draft.stdin.as_ref().and_then(artefact),
-        values: named_values(&draft.axes, &texts),
-    };
-    if dependencies.generation_units().is_some_and(|units| index < units) {
-        for dependency in dependencies.list() {
-            if let Some(file) = dependency.first().and_then(artefact) {
-                unit.add_input(dependency.path.clone(), file);
+/// The parts of a manifest from which its units derive.
+#[derive(Clone, Copy)]
+pub(super) struct Recipe<'a> {
+    pub(super) draft: &'a Draft,
+    pub(super) args: &'a [Template],
+    pub(super) env: &'a [(String, Template)],
+    pub(super) dependencies: &'a Dependencies,
+}
+
+impl<'a> Recipe<'a> {
+    /// Builds the specification of unit `index`, which must exist. `dependent` has the paths of its
+    /// inputs from predecessors.
+    pub(super) fn spec(self, index: u32, dependent: &[&str]) -> UnitSpec {
+        let grid = positions(&self.draft.axes, index);
+        let texts = texts(&grid);
+        let env = self.env.iter().map(|(name, value)| (name.clone(), value.fill(&texts)));
+        let mut unit = UnitSpec {
+            index,
+            args: Vec::new(),
+            env: env.collect(),
+            inputs: Vec::new(),
+            is_common: Vec::new(),
+            stdin: None,
+            outputs: self
+                .draft
+                .outputs
+                .iter()
+                .map(|it| self.fill(it, &texts).into_owned())
+                .collect(),
+            values: named_values(&self.draft.axes, &texts),
+        };
+        for Input { path, source } in &self.draft.inputs {
+            if let Some(file) = file(source, &grid) {
+                let filled = self.fill(path, &texts).into_owned();
+                unit.is_common.push(source.is_fixed() && filled == *path);
+                unit.inputs.push((filled, file.clone()));
             }
         }
+        for (path, source) in self.other_inputs(index) {
+            if let Some(file) = file(source, &grid) {
+                unit.add_input(path.map(|it| self.fill(it, &texts).into_owned()), file.clone());
+            }
+        }
+        let own = unit.inputs.iter().map(|(path, _)| path.as_str());
+        let paths: Vec<&str> = own.chain(dependent.iter().copied()).collect();
+        let args = self.args.iter().flat_map(|arg| arg.expand(&texts, &paths)).collect();
+        UnitSpec { args, ..unit }
     }
-    unit
+
+    /// The standard input, and what the first generation reads in place of a predecessor's output.
+    pub(super) fn other_inputs(
+        self,
+        index: u32,
+    ) -> impl Iterator<Item = (Option<&'a str>, &'a Source)> {
+        let is_first = self.dependencies.generation_units().is_some_and(|units| index < units);
+        let list = if is_first { self.dependencies.list() } else { &[] };
+        let firsts = list.iter().filter_map(|it| Some((it.path.as_deref(), it.first()?)));
+        self.draft.stdin.iter().map(|stdin| (None, stdin)).chain(firsts)
+    }
+
+    /// Fills the placeholders of a path or pattern, if the profile has them.
+    pub(super) fn fill<'t>(self, text: &'t str, values: &Parameters<'_>) -> Cow<'t, str> {
+        match self.draft.app.profile >= profile::PIPELINE {
+            true => parameters::fill(text, values),
+            false => Cow::Borrowed(text),
+        }
+    }
+}
+
+/// The file that `source` gives to the unit at these positions.
+pub(super) fn file<'a>(source: &'a Source, grid: &[(&'a Axis, u64)]) -> Option<&'a Artefact> {
+    match source {
+        Source::Fixed(artefact) => Some(artefact),
+        Source::Axis(name) => grid.iter().find_map(|(axis, position)| axis.file(name, *position)),
+    }
 }
 
 /// Finds the first unit with these parameter values. The error is the first unmatched pair.

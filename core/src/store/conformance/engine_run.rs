@@ -122,7 +122,14 @@ impl Harness<'_> {
         let manifest = manifest.unwrap_or_else(|error| panic!("{error}"));
         let digest = crate::base::digest::Digest::of(name.as_bytes());
         let signature = Signature([0; 64]);
-        let submit = Submit { manifest, digest, submitter: key(1), signature, stored_bytes: 100 };
+        let submit = Submit {
+            manifest,
+            digest,
+            submitter: key(1),
+            signature,
+            stored_bytes: 100,
+            options: Default::default(),
+        };
         let reply = self.execute(Command::Submit(Box::new(submit)))?;
         let Reply::Submitted { job, is_new: true } = reply else { panic!("{reply:?}") };
         Ok(job)

@@ -29,6 +29,7 @@ use crate::job::order::Order;
 use crate::job::policy::Policy;
 use crate::job::raised_limits::RaisedLimits;
 use crate::job::requirement::{Capabilities, Kind, Requirement};
+use crate::job::result_index::ReuseState;
 use crate::job::shape::Shape;
 use crate::job::workflow::WorkflowState;
 use crate::job::{Counts, Expiry, Job, JobState, ReuseCursor, Settling, Tally};
@@ -78,12 +79,13 @@ pub fn job(id: u64) -> Job {
         parts: 0,
         state: JobState::Open,
         counts: Counts {
-            waiting: 999_979,
+            waiting: 999_970,
             open: 1,
             validated: 2,
             done: 3,
             failed: 4,
             cancelled: 11,
+            skipped: 9,
         },
         tally: Tally { leased: 30, compared: 6, valid: 20, invalid: 5, reopened: 2 },
         stored_bytes: 1 << 41,
@@ -95,6 +97,8 @@ pub fn job(id: u64) -> Job {
         expiry: Expiry::default(),
         reusing: None,
         reused: 0,
+        reuse: ReuseState::default(),
+        optional_outputs: Vec::new(),
         workflow: WorkflowState::default(),
     }
 }
@@ -210,8 +214,15 @@ pub fn units(job: JobId) -> Vec<WorkUnit> {
 }
 
 fn replicas() -> Vec<Replica> {
-    let usage =
-        Usage { cpu_ms: u64::MAX, wall_ms: 2, memory_bytes_peak: 3, work: 1 << 60, steps: 4 };
+    let usage = Usage {
+        cpu_ms: u64::MAX,
+        wall_ms: 2,
+        memory_bytes_peak: 3,
+        work: 1 << 60,
+        steps: 4,
+        ignored_seed: true,
+        had_enough_memory: false,
+    };
     let success = ReplicaState::Success {
         outputs: vec![Output::inline("a/b", vec![0, 255]), Output::blob("c", digest(5), 1 << 40)],
         answer: digest(6),

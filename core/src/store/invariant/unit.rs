@@ -98,7 +98,11 @@ fn check_state(
     let is_leased = unit.leased().next().is_some();
     ensure!(is_open || !is_leased, "unit {id} has ended and is leased")?;
     match &unit.state {
-        UnitState::Blocked | UnitState::Released | UnitState::Open | UnitState::Cancelled => {
+        UnitState::Blocked
+        | UnitState::Released
+        | UnitState::Open
+        | UnitState::Cancelled
+        | UnitState::Skipped { .. } => {
             ensure!(valid.is_empty(), "unit {id}: unfinished with valid replicas")
         }
         UnitState::Failed { .. } => Ok(()),
@@ -253,7 +257,7 @@ pub(super) fn check_step(
         || !old.discarded().is_empty()
         || job.workflow.temporary_until > 0;
     let may_follow = match (&old.state, &new.state) {
-        (UnitState::Blocked | UnitState::Released, _) => true,
+        (UnitState::Blocked | UnitState::Released | UnitState::Skipped { .. }, _) => true,
         (UnitState::Failed { reason: FailReason::Input { .. } }, _) => true,
         _ if may_restart && is_retried => true,
         (UnitState::Failed { .. } | UnitState::Cancelled, _) if is_retried => true,

@@ -18,6 +18,7 @@ use crate::credit::ledger::{Head, Kind, LedgerRow};
 use crate::host::Host;
 use crate::host::volunteer::Volunteer;
 use crate::job::Job;
+use crate::job::result_index::IndexEntry;
 use crate::job::workflow::{Links, Update};
 use crate::store::{LastIds, Store, StoreError, Voucher, Write};
 use crate::trust::job_stats::HostJobStats;
@@ -46,8 +47,21 @@ impl Store for MemoryStore {
     }
 
     fn job_by_manifest(&self, manifest: &Digest) -> Result<Option<Job>, StoreError> {
-        let job = self.jobs_by_manifest.get(manifest).and_then(|id| self.jobs.get(id));
-        Ok(job.filter(|job| job.deleted_at.is_none()).cloned())
+        Ok(self.jobs_with(manifest).next().cloned())
+    }
+
+    fn job_of(&self, submitter: &Key, manifest: &Digest) -> Result<Option<Job>, StoreError> {
+        Ok(self.jobs_with(manifest).find(|job| job.submitter == *submitter).cloned())
+    }
+
+    fn jobs_unindexed(&self, scope: &Digest, limit: usize) -> Result<Vec<Job>, StoreError> {
+        let jobs = self.jobs.values().rev().filter(|job| job.unindexed_scope() == Some(*scope));
+        Ok(jobs.take(limit).cloned().collect())
+    }
+
+    fn results(&self, keys: [&Digest; 2], limit: usize) -> Result<Vec<IndexEntry>, StoreError> {
+        let range = (*keys[0], JobId(0).unit(0))..=(*keys[1], JobId(u64::MAX).unit(u32::MAX));
+        Ok(self.results.range(range).rev().take(limit).map(|(_, entry)| *entry).collect())
     }
 
     fn jobs(

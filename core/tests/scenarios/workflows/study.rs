@@ -40,7 +40,13 @@ pub(super) fn dependency_on(job: &str, grid: Vec<AxisMatch>, is_first_only: bool
         selection: Selection::Grid(grid),
         is_first_only,
     };
-    Dependency { origin, output: "answer".to_owned(), path: Some("in".to_owned()) }
+    Dependency {
+        origin,
+        output: "answer".to_owned(),
+        path: Some("in".to_owned()),
+        if_missing: Default::default(),
+        is_control: false,
+    }
 }
 
 /// Builds a submission whose manifest digest is the hash of `name`.
@@ -63,6 +69,7 @@ pub(super) fn submit(
         submitter: SCIENTIST,
         signature,
         stored_bytes: 0,
+        options: Default::default(),
     }))
 }
 
@@ -75,7 +82,10 @@ impl Study {
         let mut grid = Grid::new();
         let (trajectories, steps) = (axis("trajectory", width), axis("generation", generations));
         let first = dependency_on("start", vec![AxisMatch::Same(1)], true);
-        let previous = Dependency { origin: Origin::Previous { first: None }, ..first.clone() };
+        let previous = Dependency {
+            origin: Origin::Previous { first: None, gathered: Vec::new() },
+            ..first.clone()
+        };
         let all = dependency_on(
             "run",
             vec![AxisMatch::All(steps.clone()), AxisMatch::All(trajectories.clone())],

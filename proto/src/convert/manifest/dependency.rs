@@ -1,8 +1,10 @@
 //! Converts a manifest's dependencies: inputs that are outputs of other units.
 
-use manyhands_core::base::limits::{AXES_MAX, LISTED_EDGES_MAX, PATH_BYTES_MAX};
+use manyhands_core::base::limits::{
+    AXES_MAX, AXIS_VALUE_BYTES_MAX, COLUMNS_MAX, LISTED_EDGES_MAX, NAME_BYTES_MAX, PATH_BYTES_MAX,
+};
 use manyhands_core::job::manifest::Dependency;
-use manyhands_core::job::manifest::dependency::{AxisMatch, Origin, Selection};
+use manyhands_core::job::manifest::dependency::{AxisMatch, IfMissing, Origin, Selection};
 
 use crate::convert::error::WireError;
 use crate::convert::field::{
@@ -14,9 +16,10 @@ use crate::v1::dependency::{self as wire, axis_match, stage};
 impl From<Dependency> for v1::Dependency {
     fn from(dependency: Dependency) -> Self {
         let origin = match dependency.origin {
-            Origin::Previous { first } => {
-                wire::Origin::Previous(wire::Previous { first: first.map(Into::into) })
-            }
+            Origin::Previous { first, gathered } => wire::Origin::Previous(wire::Previous {
+                first: first.map(Into::into),
+                gathered: gathered.into_iter().map(Into::into).collect(),
+            }),
             Origin::Stage { manifest, selection, is_first_only } => {
                 wire::Origin::Stage(wire::Stage {
                     manifest: digest_bytes(&manifest),
@@ -25,7 +28,13 @@ impl From<Dependency> for v1::Dependency {
                 })
             }
         };
-        Self { output: dependency.output, path: dependency.path, origin: Some(origin) }
+        let if_missing = match dependency.if_missing {
+            IfMissing::Fail => wire::IfMissing::Fail,
+            IfMissing::Skip => wire::IfMissing::Skip,
+            IfMissing::Omit => wire::IfMissing::Omit,
+        };
+        let Dependency { output, path, is_control, .. } = dependency;
+        Self { output, path, origin: Some(origin), if_missing: if_missing.into(), is_control }
     }
 }
 
@@ -34,9 +43,10 @@ impl TryFrom<v1::Dependency> for Dependency {
 
     fn try_from(wire: v1::Dependency) -> Result<Self, WireError> {
         let origin = match required("origin", wire.origin)? {
-            wire::Origin::Previous(previous) => {
-                Origin::Previous { first: optional("first", previous.first)? }
-            }
+            wire::Origin::Previous(previous) => Origin::Previous {
+                first: optional("first", previous.first)?,
+                gathered: list("gathered", AXES_MAX, previous.gathered)?,
+            },
             wire::Origin::Stage(stage) => Origin::Stage {
                 manifest: digest("manifest", &stage.manifest)?,
                 selection: nested("selection", stage.selection)?,
@@ -44,7 +54,14 @@ impl TryFrom<v1::Dependency> for Dependency {
             },
         };
         let path = wire.path.map(|path| bounded("path", PATH_BYTES_MAX, path)).transpose()?;
-        Ok(Self { origin, output: bounded("output", PATH_BYTES_MAX, wire.output)?, path })
+        let if_missing = match wire::IfMissing::try_from(wire.if_missing) {
+            Ok(wire::IfMissing::Fail) => IfMissing::Fail,
+            Ok(wire::IfMissing::Skip) => IfMissing::Skip,
+            Ok(wire::IfMissing::Omit) => IfMissing::Omit,
+            Err(error) => return Err(WireError::domain("if_missing", &error)),
+        };
+        let output = bounded("output", PATH_BYTES_MAX, wire.output)?;
+        Ok(Self { origin, output, path, if_missing, is_control: wire.is_control })
     }
 }
 
@@ -92,6 +109,10 @@ impl From<AxisMatch> for wire::AxisMatch {
                 axis_match::Kind::At(wire::At { position, length })
             }
             AxisMatch::All(axis) => axis_match::Kind::All(axis.into()),
+            AxisMatch::Where { axis, conditions } => axis_match::Kind::Matching(wire::Matching {
+                axis: Some(axis.into()),
+                conditions: variables(conditions),
+            }),
         };
         Self { kind: Some(kind) }
     }
@@ -105,6 +126,26 @@ impl TryFrom<wire::AxisMatch> for AxisMatch {
             axis_match::Kind::Same(number) => Self::Same(number as usize),
             axis_match::Kind::At(wire::At { position, length }) => Self::At { position, length },
             axis_match::Kind::All(axis) => Self::All(nested("all", Some(axis))?),
+            axis_match::Kind::Matching(wire::Matching { axis, conditions }) => Self::Where {
+                axis: nested("axis", axis)?,
+                conditions: pairs("conditions", conditions)?,
+            },
         })
     }
+}
+
+pub(super) fn variables(pairs: impl IntoIterator<Item = (String, String)>) -> Vec<v1::Variable> {
+    pairs.into_iter().map(|(name, value)| v1::Variable { name, value }).collect()
+}
+
+/// The names and values of conditions on parameters.
+pub(super) fn pairs(
+    field: &'static str,
+    variables: Vec<v1::Variable>,
+) -> Result<Vec<(String, String)>, WireError> {
+    check_count(field, 2 * COLUMNS_MAX, variables.len())?;
+    let pair = |v1::Variable { name, value }| {
+        Ok((bounded(field, NAME_BYTES_MAX, name)?, bounded(field, AXIS_VALUE_BYTES_MAX, value)?))
+    };
+    variables.into_iter().map(pair).collect()
 }

@@ -201,6 +201,7 @@ fn usage() -> impl Strategy<Value = Usage> {
         memory_bytes_peak,
         work,
         steps,
+        ..Default::default()
     })
 }
 

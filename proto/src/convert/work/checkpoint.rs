@@ -38,6 +38,8 @@ impl From<Usage> for v1::Usage {
             memory_peak_bytes: usage.memory_bytes_peak,
             steps: usage.steps,
             work: usage.work,
+            ignored_seed: usage.ignored_seed,
+            had_enough_memory: usage.had_enough_memory,
         }
     }
 }
@@ -50,6 +52,8 @@ impl From<v1::Usage> for Usage {
             memory_bytes_peak: wire.memory_peak_bytes,
             work: wire.work,
             steps: wire.steps,
+            ignored_seed: wire.ignored_seed,
+            had_enough_memory: wire.had_enough_memory,
         }
     }
 }

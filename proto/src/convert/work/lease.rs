@@ -59,7 +59,7 @@ pub fn input_keys(lease: &v1::Lease) -> Result<Vec<InputKey>, WireError> {
 
 impl From<Vec<Output>> for v1::UnitInputs {
     fn from(files: Vec<Output>) -> Self {
-        Self { files: files.into_iter().map(Into::into).collect() }
+        Self { files: files.into_iter().map(Into::into).collect(), next: None }
     }
 }
 

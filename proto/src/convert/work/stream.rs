@@ -179,8 +179,15 @@ mod tests {
     fn report_round_trips_with_its_statement_within_its_estimated_size() {
         let replica = JobId(u64::MAX).unit(u32::MAX).replica(u16::MAX - 1);
         let max = u64::MAX;
-        let usage =
-            Usage { cpu_ms: max, wall_ms: max, memory_bytes_peak: max, work: max, steps: max };
+        let usage = Usage {
+            cpu_ms: max,
+            wall_ms: max,
+            memory_bytes_peak: max,
+            work: max,
+            ignored_seed: true,
+            had_enough_memory: true,
+            steps: max,
+        };
         let outputs =
             vec![Output::blob("b", Digest([2; 32]), 9), Output::inline("a", vec![7; 300])];
         let report = Report {

@@ -52,6 +52,8 @@ fn job() -> Job {
         expiry: Expiry::default(),
         reusing: None,
         reused: 0,
+        optional_outputs: Vec::new(),
+        reuse: Default::default(),
     }
 }
 
@@ -169,7 +171,7 @@ fn layouts_are_not_interchangeable() {
     let without_disputes = Receipt { disputes: None, ..receipt() };
     let bytes = without_disputes.sign(&coordinator()).unwrap();
     assert!(matches!(Receipt::open(&bytes), Err(DocumentError::Shape(_))));
-    let unknown = "manyhands receipt 5".to_owned();
+    let unknown = "manyhands receipt 99".to_owned();
     let bytes = Receipt { document: unknown.clone(), ..receipt() }.sign(&coordinator()).unwrap();
     assert_eq!(Receipt::open(&bytes), Err(DocumentError::Layout(unknown)));
 }

@@ -9,8 +9,8 @@ use serde_json::Value;
 
 use super::{
     ACTIVE, DEPENDENT_DOCUMENT, DEPENDENT_SIGNATURE, DOCUMENT, DisputeFacts, HostFacts,
-    RECEIPT_SIGNATURE, REUSE_DOCUMENT, REUSE_SIGNATURE, Receipt, SUSPENDED, Share, V1_DOCUMENT,
-    V1_SIGNATURE,
+    PIPELINE_DOCUMENT, PIPELINE_SIGNATURE, RECEIPT_SIGNATURE, REUSE_DOCUMENT, REUSE_SIGNATURE,
+    Receipt, SUSPENDED, Share, V1_DOCUMENT, V1_SIGNATURE,
 };
 use crate::document::{
     DOCUMENT_BYTES_MAX, DocumentError, Inconsistent, Signed, canonical, content_error, verify,
@@ -33,6 +33,7 @@ impl Receipt {
             Some(V1_DOCUMENT) => (V1_DOCUMENT, V1_SIGNATURE),
             Some(REUSE_DOCUMENT) => (REUSE_DOCUMENT, REUSE_SIGNATURE),
             Some(DEPENDENT_DOCUMENT) => (DEPENDENT_DOCUMENT, DEPENDENT_SIGNATURE),
+            Some(PIPELINE_DOCUMENT) => (PIPELINE_DOCUMENT, PIPELINE_SIGNATURE),
             Some(other) if other != DOCUMENT && other.starts_with(LAYOUT_PREFIX) => {
                 return Err(DocumentError::Layout(other.chars().take(LAYOUT_CHARS_MAX).collect()));
             }
@@ -40,15 +41,19 @@ impl Receipt {
         };
         let signed: Signed<Self> = verify(context, document)?;
         let is_v1 = layout == V1_DOCUMENT;
-        if signed.body.document != layout || signed.body.disputes.is_some() == is_v1 {
+        let is_pipeline = layout == PIPELINE_DOCUMENT;
+        if signed.body.document != layout
+            || signed.body.disputes.is_some() == is_v1
+            || is_pipeline != (signed.body.layout() == PIPELINE_DOCUMENT)
+        {
             return Err(content_error("the receipt's fields do not fit its format version"));
         }
-        if signed.body.reused.is_empty() == (layout == REUSE_DOCUMENT) {
+        if !is_pipeline && signed.body.reused.is_empty() == (layout == REUSE_DOCUMENT) {
             return Err(content_error(
                 "the receipt's list of reused jobs is missing or unexpected",
             ));
         }
-        if signed.body.inputs.is_some() != (layout == DEPENDENT_DOCUMENT) {
+        if !is_pipeline && signed.body.inputs.is_some() != (layout == DEPENDENT_DOCUMENT) {
             return Err(content_error("the receipt's list of inputs is missing or unexpected"));
         }
         check(&signed.body)?;
@@ -63,6 +68,7 @@ fn check(receipt: &Receipt) -> Result<(), Inconsistent> {
     check_assurance(receipt)?;
     check_disputes(receipt)?;
     check_reused(receipt)?;
+    ensure(receipt.gaps.len() as u64 <= receipt.gaps_total, "`gaps` exceeds `gaps_total`")?;
     check_hosts(receipt)
 }
 
@@ -70,7 +76,7 @@ fn check_units(receipt: &Receipt) -> Result<(), Inconsistent> {
     let units = &receipt.units;
     let started = [units.open, units.validated, units.done, units.failed, units.cancelled];
     let started = sum(started);
-    let total = sum([started, units.never_begun]);
+    let total = sum([started, units.never_begun, units.skipped]);
     ensure(total == units.total, "the unit counts do not add up to `units.total`")?;
     ensure(count_units(&receipt.copies) == started, "its counts of started units differ")?;
     let has_outputs = sum([units.validated, units.done]);

@@ -121,6 +121,7 @@ enum Exit {
 impl Runner<'_> {
     fn run(mut self, diagnostics: &mut Option<Diagnostics>) -> RunReport {
         let kind = self.guest.program.kind;
+        let is_resumed = self.control.resume.is_some();
         let exit = match kind {
             Kind::Command => self.run_command(),
             Kind::Step => self.set_up().and_then(|()| self.run_steps()),
@@ -145,6 +146,8 @@ impl Runner<'_> {
             memory_bytes_peak: self.guest.memory.data_size(&self.guest.store) as u64,
             file_bytes_peak: self.guest.store.data().host.files.stored_bytes_peak,
             steps: self.step,
+            ignored_seed: self.guest.store.data().host.has_ignored_seed(),
+            had_enough_memory: !is_resumed && !self.guest.store.data().host.hit_memory_limit,
             ..Usage::default()
         };
         let host = &mut self.guest.store.data_mut().host;

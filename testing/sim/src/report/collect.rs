@@ -141,7 +141,11 @@ impl Run<'_> {
             // If a host made the input fail, only that unit counts as unresolved (`spoilt`).
             UnitState::Failed { reason: FailReason::Input { .. } } => report.units.failed += 1,
             UnitState::Failed { .. } => report.units.spoilt += 1,
-            UnitState::Blocked | UnitState::Released | UnitState::Open | UnitState::Cancelled => {}
+            UnitState::Blocked
+            | UnitState::Released
+            | UnitState::Open
+            | UnitState::Cancelled
+            | UnitState::Skipped { .. } => {}
         }
         for replica in &unit.replicas {
             if let Some(population) = self.population(replica.host) {

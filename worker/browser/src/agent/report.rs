@@ -23,7 +23,8 @@ pub(super) async fn build_outcome(
 ) -> (Outcome, Vec<Blob>) {
     let Finished { work, steps, memory_bytes_peak, .. } = run;
     // Browsers do not expose CPU time.
-    let usage = Usage { cpu_ms: wall_ms, wall_ms, memory_bytes_peak, work, steps };
+    let usage =
+        Usage { cpu_ms: wall_ms, wall_ms, memory_bytes_peak, work, steps, ..Usage::default() };
     if let Ok(error) = run.error.try_into() {
         let message = message_tail(&run.message);
         return (Outcome::AppError { error: Digest(error), message, usage }, Vec::new());

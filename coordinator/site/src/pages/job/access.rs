@@ -3,7 +3,8 @@
 use manyhands_core::account::rank::Rank;
 use manyhands_core::base::id::JobId;
 use manyhands_core::job::Job;
-use manyhands_core::store::Store as _;
+use manyhands_core::query;
+use manyhands_core::store::{Store, StoreError};
 use tonic::Status;
 
 use crate::Context;
@@ -11,6 +12,8 @@ use crate::community::papers;
 
 pub(super) struct Access {
     pub(super) job: Job,
+    /// The job whose results it shows: a workflow's last stage, or else itself.
+    pub(super) results: Job,
     pub(super) is_submitter: bool,
     pub(super) is_published: bool,
 }
@@ -20,16 +23,18 @@ impl Access {
         let id = JobId(cx.id("job")?);
         let job = cx.site.read_store(move |store| store.job(id)).await?;
         let job = job.filter(|job| job.deleted_at.is_none()).ok_or_else(|| cx.not_found())?;
-        let published = cx.site.community.read(move |db| papers::published(db, &[id])).await?;
+        let row = job.clone();
+        let (results, ids) = cx.site.read_store(move |store| owners(store, row)).await?;
+        let published = cx.site.community.read(move |db| papers::published(db, &ids)).await?;
         let is_submitter = cx.account().is_some_and(|account| account.key == job.submitter);
-        Ok(Self { is_submitter, is_published: published.contains(&id), job })
+        Ok(Self { is_submitter, is_published: !published.is_empty(), job, results })
     }
 
-    /// Loads the job, and fails unless the visitor may read its results.
+    /// Loads the job that has the results, and fails unless the visitor may read them.
     pub(super) async fn readable(cx: &Context) -> Result<Job, Status> {
         let access = Self::load(cx).await?;
         cx.require(access.may_read(cx))?;
-        Ok(access.job)
+        Ok(access.results)
     }
 
     pub(super) fn may_read(&self, cx: &Context) -> bool {
@@ -39,4 +44,14 @@ impl Access {
     pub(super) fn may_manage(&self, cx: &Context) -> bool {
         self.is_submitter || cx.has_rank(Rank::Operate)
     }
+}
+
+/// The job that has the results of `job`, and the numbers under which those can be published.
+fn owners(store: &dyn Store, job: Job) -> Result<(Job, Vec<JobId>), StoreError> {
+    let mut ids = vec![job.id];
+    for header in query::workflows_of(store, &job)?.into_iter().filter(Job::is_header) {
+        let id = header.id;
+        ids.extend((query::last_stage(store, header)?.id == job.id).then_some(id));
+    }
+    Ok((query::last_stage(store, job)?, ids))
 }

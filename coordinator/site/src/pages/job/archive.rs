@@ -9,7 +9,7 @@ use futures_util::TryStreamExt as _;
 use manyhands_core::job::Job;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_core::job::output_layout::{
-    INDEX_FILE, LOST, Layout, failed_outcome, guard_formulas, titles,
+    INDEX_FILE, LOST, Layout, MISSING, failed_outcome, guard_formulas, titles,
 };
 use manyhands_core::store::Store as _;
 use manyhands_core::unit::replica::Output;
@@ -147,7 +147,11 @@ impl Export {
         visit: &mut RowVisitor<'_>,
     ) -> WriteResult {
         let outcome = match &unit.state {
-            UnitState::Blocked | UnitState::Released | UnitState::Open | UnitState::Cancelled => {
+            UnitState::Blocked
+            | UnitState::Released
+            | UnitState::Open
+            | UnitState::Cancelled
+            | UnitState::Skipped { .. } => {
                 return Ok(());
             }
             UnitState::Failed { reason } if self.shows_reasons => {
@@ -169,6 +173,12 @@ impl Export {
             let (bytes, digest) = (output.bytes.to_string(), output.digest.to_string());
             let row = [&head[..], &[outcome, &output.name, &path, &bytes, &digest]].concat();
             visit(&row, Some(File { path: &path, output, is_intact }))?;
+        }
+        let Some(canonical) = unit.canonical() else { return Ok(()) };
+        let names: Vec<&str> = canonical.outputs().iter().map(|it| it.name.as_str()).collect();
+        for (_, name) in self.manifest.unwritten(unit.id.index, &names, &self.job.optional_outputs)
+        {
+            visit(&[&head[..], &[MISSING, &name, "", "", ""]].concat(), None)?;
         }
         Ok(())
     }

@@ -1,15 +1,17 @@
 //! A job's page: its progress, its stages and its results.
 
+use manyhands_core::base::id::JobId;
 use manyhands_core::base::size::Size;
+use manyhands_core::credit::MicroCredits;
 use manyhands_core::job::Job;
 use manyhands_core::query;
-use manyhands_core::store::Store as _;
+use manyhands_core::store::Store;
 use manyhands_proto::v1::why_request::About;
 use maud::{Markup, html};
 use tonic::Status;
 
 use super::access::Access;
-use super::{actions, results};
+use super::{actions, graph, results};
 use crate::community::papers;
 use crate::pages::jobs;
 use crate::widgets::{credits, date_time, facts, number, paper_list, sentence};
@@ -19,32 +21,39 @@ pub(crate) async fn show(cx: &Context) -> PageResult {
     let access = Access::load(cx).await?;
     let (job, id, row) = (&access.job, access.job.id, access.job.clone());
     let paper = cx.site.community.read(move |db| papers::get(db, id)).await?;
-    let summary = summary(cx, job).await?;
-    let stages = cx.site.read_store(move |store| query::stages(store, &row)).await?;
-    let stage_list = if stages.len() > 1 { Some(jobs::rows(cx, &stages).await?) } else { None };
+    let related = move |store: &dyn Store| {
+        let edges = query::stage_edges(store, &row)?;
+        Ok((query::stages(store, &row)?, edges, query::workflows_of(store, &row)?.pop()))
+    };
+    let (stages, edges, workflow) = cx.site.read_store(move |store| related(store)).await?;
+    let total = if job.workflow.stages.is_empty() { job.clone() } else { job.summary(&stages) };
+    let summary = summary(cx, &total, &stages).await?;
     let (mut description, mut units) = (String::new(), None);
     if access.may_read(cx) {
-        let manifest = cx.site.manifest(job.manifest).await?;
+        let manifest = cx.site.manifest(access.results.manifest).await?;
         description.clone_from(&manifest.draft().description);
-        units = Some(results::list(cx, job, &manifest).await?);
+        units = Some(results::list(cx, &access.results, &manifest).await?);
     }
     let url = |file: &str| format!("/jobs/{id}/{file}");
     let content = html! {
-        h1 { bdi { (job.name) } }
+        h1 { bdi { (total.name) } }
         @if !description.is_empty() { p { bdi { (description) } } }
-        @if let Some(list) = stage_list {
-            section { h2 { (cx.t("Stages")) } div data-live { (list) } }
-        }
         section {
             div data-live { (summary) }
             @if access.may_manage(cx) { div.buttons data-live { (actions::buttons(cx, &stages)) } }
         }
-        @for workflow in job.workflow.member_of.iter().rev().take(1) {
-            p { a href={ "/jobs/" (workflow) } { (cx.t("View the whole workflow")) } }
+        @if stages.len() > 1 {
+            section { h2 { (cx.t("Stages")) } div data-live { (graph::draw(cx, &stages, &edges)) } }
+        }
+        @if let Some(workflow) = workflow {
+            p { a href={ "/jobs/" (workflow.id) } { (cx.t("View the whole workflow")) } }
         }
         (paper_list(cx, paper.as_slice()))
         section {
-            h2 { (cx.t("Results")) }
+            h2 {
+                (cx.t("Results"))
+                @if stages.len() > 1 { ": " bdi { (access.results.stage_name()) } }
+            }
             p.buttons {
                 @if units.is_some() {
                     a.button.main href=(url("results.zip")) { (cx.t("All files (ZIP)")) }
@@ -59,20 +68,25 @@ pub(crate) async fn show(cx: &Context) -> PageResult {
         }
         @if access.may_manage(cx) { (actions::sharing(cx, &access, paper.as_ref())) }
     };
-    Ok(layout::page(cx, &job.name, &content))
+    Ok(layout::page(cx, &total.name, &content))
 }
 
-async fn summary(cx: &Context, job: &Job) -> Result<Markup, Status> {
-    let (id, submitter) = (job.id, job.submitter);
-    let (credit, owner) =
-        cx.site.read_store(move |db| Ok((db.credit_of(id)?, db.account(&submitter)?))).await?;
-    let waiting = match job.workflow.is_dependent {
+/// Shows the progress of a job, or the totals of a workflow with these `stages`.
+async fn summary(cx: &Context, job: &Job, stages: &[Job]) -> Result<Markup, Status> {
+    let (id, submitter, counts) = (job.id, job.submitter, job.visible_counts());
+    let ids: Vec<JobId> = stages.iter().map(|stage| stage.id).collect();
+    let facts_read = cx.site.read_store(move |db| {
+        let credit: Result<u64, _> = ids.iter().map(|id| db.credit_of(*id).map(|it| it.0)).sum();
+        Ok((MicroCredits(credit?), db.account(&submitter)?))
+    });
+    let (credit, owner) = facts_read.await?;
+    let waiting = match stages.iter().any(|stage| stage.workflow.is_dependent) {
         true => cx.t("Waiting for inputs or a machine"),
         false => cx.t("Waiting for a machine"),
     };
     let mut rows = vec![
-        (cx.t("Being computed or verified"), number(job.counts.open)),
-        (waiting, number(job.counts.waiting)),
+        (cx.t("Being computed or verified"), number(counts.open)),
+        (waiting, number(counts.waiting)),
         match &job.policy.confidence {
             Some(confidence) => (cx.t("Confidence"), confidence.to_string()),
             None => (cx.t("Matching results required per unit"), job.policy.quorum.to_string()),

@@ -40,6 +40,9 @@ pub(super) fn outputs(unit: &WorkUnit) -> impl Iterator<Item = &Output> {
 
 /// Renders one page of the units that have been started.
 pub(super) async fn list(cx: &Context, job: &Job, manifest: &Manifest) -> Result<Markup, Status> {
+    if job.workflow.deferral.is_some() && job.counts.failed == 0 {
+        return Ok(html! { p.faint { (cx.t("Nothing to show.")) } });
+    }
     let (id, from) = (job.id, cx.number("from")?.unwrap_or(0));
     let units = cx.site.read_store(move |store| store.units(id, from, PAGE_SIZE + 1)).await?;
     let axes = manifest.draft().axes.iter().flat_map(Axis::titles);
@@ -111,6 +114,7 @@ fn outcome(cx: &Context, unit: &WorkUnit, outputs_max: usize, chars_max: usize) 
             UnitState::Blocked => span.faint { (cx.t("waiting for inputs")) },
             UnitState::Released | UnitState::Open => span.faint { (cx.t("open")) },
             UnitState::Cancelled => span.faint { (cx.t("cancelled")) },
+            UnitState::Skipped { .. } => span.faint { (cx.t("skipped")) },
             UnitState::Failed { reason } => {
                 // The reason is not public, since it may contain a path on a volunteer's disk.
                 span.bad { (cx.t("failed")) }

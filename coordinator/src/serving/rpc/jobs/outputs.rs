@@ -5,6 +5,7 @@ use std::vec;
 
 use futures_util::stream::{self, Stream};
 use manyhands_core::job::Job;
+use manyhands_core::job::workflow::Links;
 use manyhands_core::store::Store as _;
 use manyhands_core::unit::{UnitState, WorkUnit};
 use manyhands_proto::v1::unit_outputs::End;
@@ -40,17 +41,22 @@ async fn next(mut cursor: Cursor) -> Result<Option<(v1::UnitOutputs, Cursor)>, S
             return Ok(Some((unit, cursor)));
         }
         let (job, Some(from)) = (cursor.job.id, cursor.from) else { return Ok(None) };
-        let units = cursor.shared.read(move |store| store.units(job, from, PAGE_SIZE)).await?;
+        let has_temporary = cursor.job.workflow.temporary_until > 0;
+        let page = cursor.shared.read(move |store| {
+            let links = if has_temporary { store.links(job)? } else { None };
+            Ok((store.units(job, from, PAGE_SIZE)?, links))
+        });
+        let (units, links) = page.await?;
         let last = units.last().map(|unit| unit.id.index);
         cursor.from =
             last.filter(|_| units.len() == PAGE_SIZE).and_then(|last| last.checked_add(1));
-        let page: Vec<_> = units.iter().filter_map(|unit| message(&cursor.job, unit)).collect();
-        cursor.page = page.into_iter();
+        let page = units.iter().filter_map(|unit| message(&cursor.job, links.as_deref(), unit));
+        cursor.page = page.collect::<Vec<_>>().into_iter();
     }
 }
 
 /// Returns `None` if the unit has no outcome.
-fn message(job: &Job, unit: &WorkUnit) -> Option<v1::UnitOutputs> {
+fn message(job: &Job, links: Option<&Links>, unit: &WorkUnit) -> Option<v1::UnitOutputs> {
     let id = unit.id;
     match &unit.state {
         UnitState::Validated { .. } | UnitState::Done { .. } => {
@@ -60,8 +66,9 @@ fn message(job: &Job, unit: &WorkUnit) -> Option<v1::UnitOutputs> {
             let damaged = outputs.iter_mut().filter(|output| output.check().is_err());
             damaged.for_each(|output| output.inline = None);
             let names = outputs.iter().map(|output| output.name.clone());
+            let is_temporary = job.workflow.temporary_outputs(links, id.index);
             let temporary = names
-                .filter(|name| job.is_temporary(id.index, name) || unit.discarded().contains(name))
+                .filter(|name| is_temporary(name) || unit.discarded().contains(name))
                 .collect();
             let mut message = convert::canonical(id, outputs);
             if let Some(End::Canonical(canonical)) = &mut message.end {
@@ -73,6 +80,10 @@ fn message(job: &Job, unit: &WorkUnit) -> Option<v1::UnitOutputs> {
             let end = Some(End::Failed(reason.to_string()));
             Some(v1::UnitOutputs { unit: id.index, end })
         }
-        UnitState::Blocked | UnitState::Released | UnitState::Open | UnitState::Cancelled => None,
+        UnitState::Blocked
+        | UnitState::Released
+        | UnitState::Open
+        | UnitState::Cancelled
+        | UnitState::Skipped { .. } => None,
     }
 }

@@ -11,9 +11,9 @@ use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::limits::{PAGE_MAX, VOUCHERS_MAX};
 use manyhands_core::host::Host;
 use manyhands_core::job::Job;
-use manyhands_core::query::{Answer, Disputes, HostVerdicts, Query, Survey};
+use manyhands_core::query::{self, Answer, Disputes, HostVerdicts, Query, Survey};
 use manyhands_core::store::{Store as _, StoreError};
-use manyhands_proto::document::receipt::{Receipt, ReuseFacts};
+use manyhands_proto::document::receipt::{GapFacts, Receipt, ReuseFacts};
 use manyhands_proto::v1;
 use tonic::Status;
 
@@ -21,6 +21,9 @@ use crate::clock;
 use crate::shared::{Shared, unexpected_reply};
 
 const CHUNK_BYTES: usize = 256 * 1024;
+
+/// The number of gaps that a receipt lists.
+const GAPS_MAX: usize = 10_000;
 
 /// Attempts to read an ended job without it being reopened meanwhile.
 const ATTEMPTS_MAX: usize = 3;
@@ -45,7 +48,7 @@ fn chunks(document: Bytes) -> impl Stream<Item = Result<v1::DocumentChunk, Statu
 async fn document(shared: &Shared, id: JobId) -> Result<Bytes, Status> {
     for _ in 0..ATTEMPTS_MAX {
         let before = shared.job(id).await?;
-        let survey = survey(shared, &before).await?;
+        let (survey, gaps) = survey(shared, &before).await?;
         let hosts = hosts(shared, &survey).await?;
         let summary = summary(shared, id).await?;
         // An open job's receipt is provisional. An ended job must not change while it is read.
@@ -53,6 +56,7 @@ async fn document(shared: &Shared, id: JobId) -> Result<Bytes, Status> {
             continue;
         }
         let receipt = Receipt::new(&before, &survey, &hosts, summary, clock::now());
+        let receipt = receipt.with_gaps(gaps.listed, gaps.total);
         let signed = receipt.with_reused(sources(shared, &survey).await?).sign(&shared.identity);
         return signed.map(Bytes::from).map_err(|error| Status::internal(error.to_string()));
     }
@@ -66,25 +70,36 @@ async fn summary(shared: &Shared, id: JobId) -> Result<String, Status> {
     }
 }
 
-/// Aggregates the votes and verdicts of all the job's units.
-async fn survey(shared: &Shared, job: &Job) -> Result<Survey, Status> {
+/// The optional inputs that a job's units ran without.
+#[derive(Default)]
+struct Gaps {
+    listed: Vec<GapFacts>,
+    total: u64,
+}
+
+/// Aggregates the votes, verdicts and gaps of all the job's units.
+async fn survey(shared: &Shared, job: &Job) -> Result<(Survey, Gaps), Status> {
     let (id, mut survey, mut from) = (job.id, Survey::new(job.units_total), 0);
+    let mut gaps = Gaps::default();
     loop {
         let page = shared.read(move |store| {
             let page = store.units(id, from, PAGE_MAX)?;
             page.iter().for_each(|unit| survey.add(unit));
             let last = page.last().filter(|_| page.len() == PAGE_MAX);
-            Ok((survey, last.and_then(|unit| unit.id.index.checked_add(1))))
+            let next = last.and_then(|unit| unit.id.index.checked_add(1));
+            Ok((survey, query::gaps(store, id, &page)?, next))
         });
-        let next;
-        (survey, next) = page.await?;
+        let (found, next);
+        (survey, found, next) = page.await?;
+        gaps.total += found.len() as u64;
+        gaps.listed.extend(found.into_iter().take(GAPS_MAX - gaps.listed.len()).map(Into::into));
         match next {
             Some(next) => from = next,
             None => break,
         }
     }
     let disputes = shared.read(move |store| Disputes::load(store, id)).await?;
-    Ok(Survey { disputes, ..survey })
+    Ok((Survey { disputes, ..survey }, gaps))
 }
 
 /// The current rows of the first [`VOUCHERS_MAX`] hosts that voted on the job's units.

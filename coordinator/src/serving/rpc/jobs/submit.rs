@@ -1,12 +1,12 @@
 //! Job submission: checks a manifest's signature, blobs and secret, then passes it to the engine.
 
 use bytes::Bytes;
-use manyhands_core::api::command::{Command, Submit};
+use manyhands_core::api::command::{Command, Submit, SubmitOptions};
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::JobId;
 use manyhands_core::base::key::Signature;
-use manyhands_core::job::manifest::Manifest;
+use manyhands_core::job::manifest::{Manifest, Role};
 use manyhands_core::job::private::JobSecret;
 use manyhands_core::schedule::forecast::Wait;
 use manyhands_proto::convert::{
@@ -14,10 +14,9 @@ use manyhands_proto::convert::{
 };
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::{convert, v1};
-use manyhands_site::UploadedJob;
 use tonic::Status;
 
-use super::{reuse, view, workflow};
+use super::{reuse, view};
 use crate::auth::engine_key;
 use crate::shared::{Shared, read_blob, run_blocking, status, unexpected_reply};
 use crate::storage::blobs::{BlobError, Blobs};
@@ -42,80 +41,80 @@ pub(super) async fn submit(
     request: v1::SubmitRequest,
     options: Options,
 ) -> Result<v1::SubmitReply, Status> {
-    let digest = convert::digest("manifest", &request.manifest).map_err(status::wire)?;
-    let signature = convert::signature("signature", &request.signature).map_err(status::wire)?;
-    let is_signed = submitter.verify(MANIFEST_SIGNATURE, digest.as_bytes(), &request.signature);
-    is_signed.map_err(|error| Status::invalid_argument(format!("signature: {error}")))?;
-    let submission = Submission { submitter, digest, signature, secret: &request.secret };
-    submit_checked(shared, submission, options).await
-}
-
-/// Submits a job, or all stages of a workflow, for a user who is signed in to the site. Stops at
-/// the first reply that lists missing blobs.
-pub(crate) async fn submit_upload(
-    shared: &Shared,
-    submitter: PublicKey,
-    job: &UploadedJob,
-) -> Result<v1::SubmitReply, Status> {
-    if job.stages.is_empty() {
-        return submit_unsigned(shared, submitter, job, job.manifest, job.secret).await;
+    let submission = Submission::verify(submitter, request, options.allows_browsers)?;
+    let Some((submit, missing)) = submission.load(shared).await? else {
+        return Ok(missing_reply(&[submission.digest]));
+    };
+    if !missing.is_empty() {
+        return Ok(missing_reply(&missing));
     }
-    let (mut stages, mut existed) = (Vec::new(), true);
-    for stage in &job.stages {
-        let reply = submit_unsigned(shared, submitter, job, stage.manifest, stage.secret).await?;
-        if !reply.missing.is_empty() {
-            return Ok(reply);
-        }
-        existed &= reply.existed;
-        stages.push((JobId(reply.job), stage.temporary.clone()));
-    }
-    let job = workflow::define(shared, submitter, stages).await?.0;
-    Ok(v1::SubmitReply { job, existed, ..Default::default() })
-}
-
-async fn submit_unsigned(
-    shared: &Shared,
-    submitter: PublicKey,
-    job: &UploadedJob,
-    digest: Digest,
-    secret: Option<JobSecret>,
-) -> Result<v1::SubmitReply, Status> {
-    let secret = secret.as_ref().map_or(&[][..], |secret| &secret.0);
-    let options =
-        Options { source: None, allows_browsers: !job.without_browsers.contains(&digest) };
-    let submission = Submission { submitter, digest, signature: UNSIGNED, secret };
-    submit_checked(shared, submission, options).await
+    submission.store_secret(shared, &submit.manifest).await?;
+    create(shared, submit, options.source).await
 }
 
 /// A submission whose submitter has been authenticated.
-struct Submission<'a> {
-    submitter: PublicKey,
-    digest: Digest,
-    signature: Signature,
-    secret: &'a [u8],
+pub(super) struct Submission {
+    pub(super) submitter: PublicKey,
+    pub(super) digest: Digest,
+    pub(super) signature: Signature,
+    pub(super) secret: Bytes,
+    pub(super) allows_browsers: bool,
 }
 
-async fn submit_checked(
+impl Submission {
+    /// Checks a request's signature.
+    pub(super) fn verify(
+        submitter: PublicKey,
+        request: v1::SubmitRequest,
+        allows_browsers: bool,
+    ) -> Result<Self, Status> {
+        let digest = convert::digest("manifest", &request.manifest).map_err(status::wire)?;
+        let signature =
+            convert::signature("signature", &request.signature).map_err(status::wire)?;
+        let is_signed = submitter.verify(MANIFEST_SIGNATURE, digest.as_bytes(), &request.signature);
+        is_signed.map_err(|error| Status::invalid_argument(format!("signature: {error}")))?;
+        Ok(Self { submitter, digest, signature, secret: request.secret, allows_browsers })
+    }
+
+    /// The engine's command and the blobs that it lacks, or `None` if the manifest is missing.
+    pub(super) async fn load(
+        &self,
+        shared: &Shared,
+    ) -> Result<Option<(Submit, Vec<Digest>)>, Status> {
+        let Self { digest, signature, .. } = *self;
+        let stored = read_blob(&shared.blobs, digest, move |blobs| load(blobs, digest)).await?;
+        let Some(StoredManifest { manifest, missing, bytes }) = stored else { return Ok(None) };
+        let manifest = manifest.map_err(status::wire)?.with_browsers(self.allows_browsers);
+        if matches!(manifest.role(), Role::Expansion(_)) {
+            return Err(Status::invalid_argument(
+                "manifest: only a coordinator creates expansions",
+            ));
+        }
+        let (submitter, options) = (engine_key(self.submitter), SubmitOptions::default());
+        let submit =
+            Submit { manifest, digest, submitter, signature, stored_bytes: bytes, options };
+        Ok(Some((submit, missing)))
+    }
+
+    /// Checks and stores the secret of the job's private inputs.
+    pub(super) async fn store_secret(
+        &self,
+        shared: &Shared,
+        manifest: &Manifest,
+    ) -> Result<(), Status> {
+        let Some(secret) = check_secret(manifest, &self.secret)? else { return Ok(()) };
+        let (secrets, digest) = (shared.secrets.clone(), self.digest);
+        run_blocking(move || Ok(secrets.store(&digest, &secret)?)).await
+    }
+}
+
+/// Passes a checked submission to the engine. It reuses the results of `source`, if any.
+pub(super) async fn create(
     shared: &Shared,
-    Submission { submitter, digest, signature, secret }: Submission<'_>,
-    options: Options,
+    submit: Submit,
+    source: Option<JobId>,
 ) -> Result<v1::SubmitReply, Status> {
-    let Some(stored) = read_blob(&shared.blobs, digest, move |blobs| load(blobs, digest)).await?
-    else {
-        return Ok(missing_reply(&[digest]));
-    };
-    let manifest = stored.manifest.map_err(status::wire)?.with_browsers(options.allows_browsers);
-    if !stored.missing.is_empty() {
-        return Ok(missing_reply(&stored.missing));
-    }
-    let secret = check_secret(&manifest, secret)?;
-    if let Some(secret) = secret {
-        let secrets = shared.secrets.clone();
-        run_blocking(move || Ok(secrets.store(&digest, &secret)?)).await?;
-    }
-    let submitter = engine_key(submitter);
-    let submit = Submit { manifest, digest, submitter, signature, stored_bytes: stored.bytes };
-    let reply = match options.source {
+    let reply = match source {
         Some(source) => reuse::extend(shared, submit, source).await?,
         None => shared.engine.call(Command::Submit(Box::new(submit))).await?,
     };
@@ -173,7 +172,7 @@ fn load(blobs: &Blobs, digest: Digest) -> Result<Option<StoredManifest>, BlobErr
     Ok(Some(StoredManifest { manifest, missing, bytes }))
 }
 
-fn missing_reply(missing: &[Digest]) -> v1::SubmitReply {
+pub(super) fn missing_reply(missing: &[Digest]) -> v1::SubmitReply {
     let missing = missing.iter().map(|digest| Bytes::copy_from_slice(&digest.0)).collect();
     v1::SubmitReply { missing, ..Default::default() }
 }

@@ -28,7 +28,7 @@ pub(super) fn forecast_deadline() -> Instant {
 
 /// The message with the job's stages, but without dispute statistics, which are slow to read.
 pub(super) async fn message(shared: &Shared, job: Job) -> Result<v1::Job, Status> {
-    let stages = workflow::stages(shared, job).await?;
+    let stages = workflow::stages(shared, job.clone()).await?;
     let ids: Vec<JobId> = stages.iter().map(|stage| stage.id).collect();
     let extra = shared.read(move |store| {
         let credits: Result<Vec<_>, _> = ids.iter().map(|id| store.credit_of(*id)).collect();
@@ -36,42 +36,101 @@ pub(super) async fn message(shared: &Shared, job: Job) -> Result<v1::Job, Status
     });
     let (credits, leased) = extra.await?;
     let (mut messages, deadline) = (Vec::new(), forecast_deadline());
-    for (stage, credit) in stages.into_iter().zip(credits) {
+    for (stage, credit) in stages.iter().zip(credits) {
         let replicas_leased = leased.get(&stage.id).copied().unwrap_or(0);
-        let message = with_forecast(shared, stage, deadline).await?;
+        let message = with_forecast(shared, stage.clone(), deadline).await?;
         messages.push(v1::Job { credit_micro: credit.0, replicas_leased, ..message });
     }
-    let last = messages.pop().ok_or_else(unexpected_reply)?;
-    Ok(v1::Job { stages: messages, ..last })
+    let message = match job.is_header() {
+        true => v1::Job {
+            credit_micro: messages.iter().map(|it| it.credit_micro).sum(),
+            replicas_leased: messages.iter().map(|it| it.replicas_leased).sum(),
+            ..summary(shared, &job, &stages, deadline).await?
+        },
+        false => messages.pop().ok_or_else(unexpected_reply)?,
+    };
+    Ok(v1::Job { stages: messages, ..message })
 }
 
-/// Converts a job's row, and adds its forecast if that arrives before `deadline`.
-pub(super) async fn with_forecast(
+/// The message for a list of jobs, which has only the ids of a workflow's stages.
+pub(super) async fn listed(
     shared: &Shared,
     job: Job,
     deadline: Instant,
 ) -> Result<v1::Job, Status> {
-    let mut expected = Forecast::default();
-    if job.state == JobState::Open
-        && let Ok(result) = timeout_at(deadline, forecast(shared, job.id)).await
-    {
-        expected = result?;
+    match job.is_header() {
+        true => {
+            summary(shared, &job, &workflow::stages(shared, job.clone()).await?, deadline).await
+        }
+        false => with_forecast(shared, job, deadline).await,
     }
-    let Forecast { left, waits } = expected;
+}
+
+/// The message for a header. Later stages wait for the first open one, so that gives the forecast.
+async fn summary(
+    shared: &Shared,
+    header: &Job,
+    stages: &[Job],
+    deadline: Instant,
+) -> Result<v1::Job, Status> {
+    let manifest = stages.last().map_or(header.manifest, |last| last.manifest);
+    let summary = Job { manifest, ..header.summary(stages) };
+    let mut open = stages.iter().filter(|it| !it.is_ended() && summary.state == JobState::Open);
+    let mut expected = match open.next() {
+        Some(first) => timely_forecast(shared, first, deadline).await?,
+        None => Forecast::default(),
+    };
+    expected.left.take_if(|_| open.next().is_some());
+    Ok(v1::Job {
+        is_header: true,
+        is_updating: stages.iter().any(Job::is_updating),
+        warnings: warnings(shared, stages.iter().chain([&summary])),
+        ..convert(shared, summary, expected)
+    })
+}
+
+/// Converts a job's row, and adds its forecast if that arrives before `deadline`.
+async fn with_forecast(shared: &Shared, job: Job, deadline: Instant) -> Result<v1::Job, Status> {
+    let expected = timely_forecast(shared, &job, deadline).await?;
+    Ok(convert(shared, job, expected))
+}
+
+async fn timely_forecast(
+    shared: &Shared,
+    job: &Job,
+    deadline: Instant,
+) -> Result<Forecast, Status> {
+    if job.state != JobState::Open {
+        return Ok(Forecast::default());
+    }
+    timeout_at(deadline, forecast(shared, job.id)).await.unwrap_or(Ok(Forecast::default()))
+}
+
+fn convert(shared: &Shared, job: Job, Forecast { left, waits }: Forecast) -> v1::Job {
     let outage = shared.outage_message().filter(|_| job.state == JobState::Open);
     let waits_for = outage.or_else(|| waits.map(|wait| wait.to_string())).unwrap_or_default();
     let (keep, grace) = (shared.config.keep, shared.config.keep_grace);
     let kept_until = keep.kept_until(&job, grace, clock::engine::now());
     let (left_ms, kept_until_ms) = (left.map(|left| left.0), kept_until.map(|at| at.0));
-    let (warnings, awaits_fetch) = (warnings(shared, &job), keep.awaits_fetch(&job));
-    Ok(v1::Job { left_ms, waits_for, kept_until_ms, warnings, awaits_fetch, ..job.into() })
+    let (warnings, awaits_fetch) = (warnings(shared, [&job]), keep.awaits_fetch(&job));
+    v1::Job { left_ms, waits_for, kept_until_ms, warnings, awaits_fetch, ..job.into() }
 }
 
 /// Warnings about damaged files, expiring results and exhausted upload budgets.
-pub(super) fn warnings(shared: &Shared, job: &Job) -> Vec<String> {
-    let expiry = shared.config.keep.warning(job, shared.config.keep_grace, clock::engine::now());
-    let budget = shared.uploads.warning().filter(|_| job.state == JobState::Open);
-    shared.repairs.warning(job.id, None).into_iter().chain(expiry).chain(budget).collect()
+pub(super) fn warnings<'a>(
+    shared: &Shared,
+    jobs: impl IntoIterator<Item = &'a Job>,
+) -> Vec<String> {
+    let (config, mut all) = (&shared.config, Vec::new());
+    for job in jobs {
+        let expiry = config.keep.warning(job, config.keep_grace, clock::engine::now());
+        let budget = shared.uploads.warning().filter(|_| job.state == JobState::Open);
+        for warning in shared.repairs.warning(job.id, None).into_iter().chain(expiry).chain(budget)
+        {
+            all.extend((!all.contains(&warning)).then_some(warning));
+        }
+    }
+    all
 }
 
 /// Only the engine can make a forecast, since it knows which hosts are connected.
@@ -100,7 +159,7 @@ pub(super) async fn explain(shared: &Shared, subject: Subject) -> Result<Answer,
 
 /// A job's dispute statistics. Only jobs with a confidence have disputes.
 pub(super) async fn disputes(shared: &Shared, job: &Job) -> Result<Option<v1::Disputes>, Status> {
-    if job.policy.confidence.is_none() {
+    if job.policy.confidence.is_none() || job.is_header() {
         return Ok(None);
     }
     let id = job.id;

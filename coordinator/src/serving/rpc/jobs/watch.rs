@@ -1,5 +1,6 @@
 //! Streams a job's state to a watcher, coalescing rapid changes.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -34,6 +35,8 @@ struct Watcher {
     id: JobId,
     /// Change notifications for the job, then for the other stages of its workflow.
     changes: Vec<watch::Receiver<()>>,
+    /// The stages that the last message had.
+    stages: Vec<JobId>,
     ends: broadcast::Receiver<JobId>,
     step: Step,
 }
@@ -45,7 +48,8 @@ pub(super) fn stream(
     changes: watch::Receiver<()>,
 ) -> impl Stream<Item = Result<v1::Job, Status>> {
     let ends = shared.hub.ended();
-    let watcher = Watcher { shared, id, changes: vec![changes], ends, step: Step::First };
+    let watcher =
+        Watcher { shared, id, changes: vec![changes], stages: Vec::new(), ends, step: Step::First };
     stream::try_unfold(watcher, Watcher::next)
 }
 
@@ -71,10 +75,17 @@ impl Watcher {
         self.changes.truncate(1);
         self.changes[0].mark_unchanged();
         let job = self.shared.job(self.id).await?;
-        self.changes.extend(job.workflow.stages.iter().map(|stage| self.shared.hub.watch(*stage)));
+        let stages = job.workflow.stages.iter().chain(&self.stages);
+        let watched: BTreeSet<JobId> = stages.copied().collect();
+        self.changes.extend(watched.iter().map(|stage| self.shared.hub.watch(*stage)));
         let message = view::message(&self.shared, job).await?;
-        let has_ended =
-            message.stages.iter().chain([&message]).all(|stage| stage.ended_at_ms.is_some());
+        self.stages = message.stages.iter().map(|stage| JobId(stage.id)).collect();
+        // A new expansion may have changed before it was watched.
+        if !self.stages.iter().all(|stage| watched.contains(stage)) {
+            self.changes[0].mark_changed();
+        }
+        let stages = if message.is_header { &[] } else { message.stages.as_slice() };
+        let has_ended = stages.iter().chain([&message]).all(|stage| stage.ended_at_ms.is_some());
         self.step = if has_ended { Step::Ended } else { Step::Next(Instant::now() + delay) };
         Ok(Some((message, self)))
     }

@@ -1,6 +1,8 @@
-//! Applies a call about a workflow's newest job to all its stages.
+//! Applies a call about a workflow to all its stages.
 //!
 //! Each stage gets a separate, idempotent command, so an interrupted call can be repeated.
+
+use std::time::Duration;
 
 use manyhands_core::account::rank::Rank;
 use manyhands_core::api::command::{
@@ -10,29 +12,34 @@ use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::id::JobId;
 use manyhands_core::base::key::Key;
-use manyhands_core::job::Job;
 use manyhands_core::job::raised_limits::RaisedLimits;
+use manyhands_core::job::{Job, JobState};
 use manyhands_core::query;
 use manyhands_proto::identity::PublicKey;
+use tokio::time::timeout;
 use tonic::Status;
 
 use crate::auth::engine_key;
 use crate::shared::{Shared, status, unexpected_reply};
 
-/// Groups submitted jobs into a workflow, and returns its id.
+/// Not every change of a job is announced, so a waiting call also polls.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Groups submitted jobs into a workflow, and returns its id. With a name, that is a new number.
 pub(super) async fn define(
     shared: &Shared,
     by: PublicKey,
+    name: Option<String>,
     stages: Vec<(JobId, Vec<String>)>,
 ) -> Result<JobId, Status> {
-    let command = Command::DefineWorkflow(DefineWorkflow { by: engine_key(by), stages });
+    let command = Command::DefineWorkflow(DefineWorkflow { by: engine_key(by), stages, name });
     match shared.execute(command).await? {
         Reply::WorkflowDefined(job) => Ok(job),
         _ => Err(unexpected_reply()),
     }
 }
 
-/// All stages, with the job itself last.
+/// All stages, in dependency order. A job that is not a workflow is its own only stage.
 pub(super) async fn stages(shared: &Shared, job: Job) -> Result<Vec<Job>, Status> {
     if job.workflow.stages.is_empty() {
         return Ok(vec![job]);
@@ -40,8 +47,27 @@ pub(super) async fn stages(shared: &Shared, job: Job) -> Result<Vec<Job>, Status
     shared.read(move |store| query::stages(store, &job)).await
 }
 
-/// The job and its stages, newest first, except stages that another job needs. Only jobs that match
-/// `is_relevant` count as needing a stage.
+/// The job whose results a number stands for.
+pub(super) async fn last_stage(shared: &Shared, id: JobId) -> Result<Job, Status> {
+    let job = shared.job(id).await?;
+    if job.is_header() { shared.read(|store| query::last_stage(store, job)).await } else { Ok(job) }
+}
+
+/// Waits until a job's row meets a condition.
+pub(super) async fn wait_until(
+    shared: &Shared,
+    id: JobId,
+    is_met: fn(&Job) -> bool,
+) -> Result<(), Status> {
+    let mut changes = shared.hub.watch(id);
+    while !is_met(&shared.job(id).await?) {
+        drop(timeout(POLL_INTERVAL, changes.changed()).await);
+    }
+    Ok(())
+}
+
+/// The job and its stages, readers first, except stages that another job needs. Only jobs that
+/// match `is_relevant` count as needing a stage.
 async fn exclusive_stages(
     shared: &Shared,
     id: JobId,
@@ -66,15 +92,28 @@ async fn execute_as(
     shared.execute(Command::Administer(Box::new(admin))).await
 }
 
-/// Cancels later stages first, so that they do not fail for lack of inputs.
+/// Cancels a job, or the stages of a workflow that no other job needs.
 pub(super) async fn cancel(shared: &Shared, caller: PublicKey, id: JobId) -> Result<(), Status> {
-    let is_active = |job: &Job| !job.is_ended() && !job.is_cancelled();
-    for stage in exclusive_stages(shared, id, is_active).await? {
+    cancel_where(shared, caller, id, |_| true).await.map(drop)
+}
+
+/// Like [`cancel`], for the stages that `filter` accepts. Returns them. Later stages are cancelled
+/// first, so that they do not fail for lack of inputs.
+pub(super) async fn cancel_where(
+    shared: &Shared,
+    caller: PublicKey,
+    id: JobId,
+    filter: impl Fn(&Job) -> bool,
+) -> Result<Vec<JobId>, Status> {
+    let is_over = stages(shared, shared.job(id).await?).await?.iter().all(Job::is_ended);
+    let mut jobs = exclusive_stages(shared, id, Job::is_active).await?;
+    jobs.retain(|job| filter(job) && !(job.is_header() && is_over));
+    for stage in &jobs {
         let cancel = |job, by| Command::Cancel(Cancel { job, by });
         let reply = execute_as(shared, caller, stage.id, cancel).await?;
         let Reply::Cancelling { .. } = reply else { return Err(unexpected_reply()) };
     }
-    Ok(())
+    Ok(jobs.iter().map(|job| job.id).collect())
 }
 
 /// Returns the deleted jobs. Keeps stages that another job reads or that are workflows.
@@ -123,7 +162,9 @@ pub(super) async fn retry(
     is_stage_only: bool,
     raised: RaisedLimits,
 ) -> Result<u64, Status> {
-    let mut stages = stages(shared, shared.job(id).await?).await?;
+    let job = shared.job(id).await?;
+    let header = job.is_header().then_some(id);
+    let mut stages = stages(shared, job).await?;
     stages.retain(|stage| !is_stage_only || stage.id == id);
     let mut limits = vec![Ok(raised); stages.len()];
     for (stage, limits) in stages.iter().zip(&mut limits).filter(|_| !raised.is_empty()) {
@@ -138,14 +179,20 @@ pub(super) async fn retry(
     if let Some(Err(error)) = limits.last().filter(|_| limits.iter().all(Result::is_err)) {
         return Err(Status::invalid_argument(error.to_string()));
     }
-    let mut total = 0;
-    for (stage, raised) in stages.iter().zip(limits) {
-        let raised = raised.unwrap_or_default();
-        let retry = |job, by| Command::Retry(Retry { job, by, raised });
-        let reply = execute_as(shared, caller, stage.id, retry).await?;
-        let Reply::Retrying { units } = reply else { return Err(unexpected_reply()) };
-        // An earlier stage's retry may have reopened this stage's units already.
-        total += u64::from(units.max(stage.counts.failed + stage.counts.cancelled));
+    let mut order: Vec<_> = stages.iter().map(|it| it.id).zip(limits).collect();
+    // A unit that lacked an input must get its limits before its predecessor's retry unblocks it.
+    if !raised.is_empty() {
+        order.reverse();
     }
-    Ok(total)
+    for (stage, limits) in header.map(|id| (id, Ok(raised))).into_iter().chain(order) {
+        let retry = |job, by| Command::Retry(Retry { job, by, raised: limits.unwrap_or_default() });
+        let reply = execute_as(shared, caller, stage, retry).await?;
+        let Reply::Retrying { .. } = reply else { return Err(unexpected_reply()) };
+        if !raised.is_empty() && stages.len() > 1 {
+            wait_until(shared, stage, |job| !matches!(job.state, JobState::Retrying { .. }))
+                .await?;
+        }
+    }
+    shared.stage_deferred.notify_one();
+    Ok(stages.iter().map(|it| u64::from(it.counts.failed + it.counts.cancelled)).sum())
 }

@@ -57,6 +57,6 @@ pub(super) async fn page(
         }
     });
     let page = lookup.await?;
-    page.map(|page| page.inputs.into())
-        .ok_or_else(|| status::refused(&Refusal::LeaseExpired(replica)))
+    let page = page.ok_or_else(|| status::refused(&Refusal::LeaseExpired(replica)))?;
+    Ok(v1::UnitInputs { next: (!page.is_last).then_some(page.next), ..page.inputs.into() })
 }

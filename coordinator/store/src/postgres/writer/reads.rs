@@ -17,6 +17,7 @@ use manyhands_core::credit::ledger::{Head, LedgerRow};
 use manyhands_core::host::Host;
 use manyhands_core::host::volunteer::Volunteer;
 use manyhands_core::job::Job;
+use manyhands_core::job::result_index::IndexEntry;
 use manyhands_core::job::workflow::{Links, Update};
 use manyhands_core::store::{LastIds, Store, StoreError, Voucher, Write};
 use manyhands_core::trust::job_stats::HostJobStats;
@@ -66,6 +67,11 @@ impl Store for Writer {
 
     fn links(&self, job: JobId) -> Result<Option<Arc<Links>>> {
         self.memory.links.get(job, || self.database()?.links(job))
+    }
+
+    /// Entries are sent when they are written, so other changed rows can stay in memory.
+    fn results(&self, keys: [&Digest; 2], limit: usize) -> Result<Vec<IndexEntry>> {
+        self.store.results(keys, limit)
     }
 
     fn unit(&self, id: UnitId) -> Result<Option<WorkUnit>> {
@@ -201,6 +207,8 @@ impl Store for Writer {
 
     uncached! {
         job_by_manifest(manifest: &Digest) -> Option<Job>;
+        job_of(submitter: &Key, manifest: &Digest) -> Option<Job>;
+        jobs_unindexed(scope: &Digest, limit: usize) -> Vec<Job>;
         jobs(submitter: Option<&Key>, before: Option<JobId>, limit: usize) -> Vec<Job>;
         jobs_settling(limit: usize) -> Vec<Job>; // jobs that are drawing their final audits
         jobs_swept(limit: usize) -> Vec<Job>;

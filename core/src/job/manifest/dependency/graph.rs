@@ -1,27 +1,31 @@
 //! The edges of all dependencies of a job, within their limits.
 
-use super::edges::Edges;
+use super::edges::{Edges, Reader};
 use super::{Dependency, DependencyError, Origin, Selection};
 use crate::base::limits::{DEPENDENCIES_MAX, EDGES_MAX, LISTED_EDGES_MAX};
-use crate::job::manifest::template::Template;
+use crate::job::manifest::axis::Axis;
 
 /// A job's dependencies, checked and indexed in both directions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Dependencies {
     lengths: Vec<u32>,
+    /// The job's axes, if its inputs are [named](Self::is_named).
+    pub(super) axes: Option<Vec<Axis>>,
     pub(super) list: Vec<Dependency>,
     pub(super) edges: Vec<Edges>,
 }
 
-/// One input of a unit that is another unit's output.
+/// A unit whose outputs another unit reads through one dependency.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Predecessor {
     /// The number of the dependency.
     pub dependency: usize,
-    /// The index of the unit that writes it, in the dependency's job.
+    /// The unit's index in the dependency's job.
     pub unit: u32,
     /// Its position among the dependency's predecessors.
     pub(super) nth: u32,
+    /// The index of the unit that reads it.
+    pub(super) reader: u32,
 }
 
 impl Dependencies {
@@ -30,13 +34,39 @@ impl Dependencies {
     /// # Errors
     /// If they do not fit the axes, or exceed a limit.
     pub fn new(lengths: Vec<u32>, list: Vec<Dependency>) -> Result<Self, DependencyError> {
+        Self::index(lengths, None, list)
+    }
+
+    /// Like [`new`](Self::new), for a job with these axes and [named](Self::is_named) inputs.
+    ///
+    /// # Errors
+    /// As [`new`](Self::new).
+    pub fn named(axes: &[Axis], list: Vec<Dependency>) -> Result<Self, DependencyError> {
+        Self::index(axes.iter().map(Axis::length).collect(), Some(axes), list)
+    }
+
+    fn index(
+        lengths: Vec<u32>,
+        axes: Option<&[Axis]>,
+        list: Vec<Dependency>,
+    ) -> Result<Self, DependencyError> {
         if list.is_empty() {
             return Ok(Self::default());
         }
-        let edges = list.iter().map(|it| Edges::new(&lengths, &it.origin));
-        let this = Self { edges: edges.collect::<Result<_, _>>()?, lengths, list };
+        let mut reader =
+            Reader { lengths: &lengths, axes: axes.unwrap_or_default(), joined_values: 0 };
+        let edges = list.iter().map(|it| Edges::new(&mut reader, &it.origin));
+        let edges = edges.collect::<Result<_, _>>()?;
+        let this = Self { edges, lengths, axes: axes.map(<[_]>::to_vec), list };
         check_sizes(&this)?;
         Ok(this)
+    }
+
+    /// Whether a predecessor may give any number of files. Their paths are then sent to workers,
+    /// and are part of the inputs' digest. Otherwise the manifest alone decides the paths.
+    #[must_use]
+    pub fn is_named(&self) -> bool {
+        self.axes.is_some()
     }
 
     /// The lengths of the job's axes.
@@ -79,7 +109,8 @@ impl Dependencies {
             let from = skip.min(count);
             skip -= from;
             (from..count).filter_map(move |nth| {
-                Some(Predecessor { dependency, unit: edges.predecessor(index, nth)?, nth })
+                let unit = edges.predecessor(index, nth)?;
+                Some(Predecessor { dependency, unit, nth, reader: index })
             })
         })
     }
@@ -90,25 +121,22 @@ impl Dependencies {
         self.edges.get(dependency)?.dependent(predecessor, nth)
     }
 
+    /// The number of units that read the unit `predecessor` through a dependency.
+    #[must_use]
+    pub fn fan_out(&self, dependency: usize, predecessor: u32) -> u32 {
+        self.edges.get(dependency).map_or(0, |edges| edges.fan_out(predecessor))
+    }
+
+    /// Units with their number of predecessors through a dependency. Every other unit that has
+    /// this input is like one of them.
+    pub(crate) fn fan_ins(&self, dependency: usize) -> Vec<(u32, u32)> {
+        self.edges[dependency].fan_ins()
+    }
+
     /// The number of units in the job that a dependency reads from.
     #[must_use]
     pub fn source_units(&self, dependency: usize) -> u32 {
         self.edges.get(dependency).map_or(0, Edges::source_units)
-    }
-
-    /// The path of an input; `None` for the standard input.
-    #[must_use]
-    pub fn path(&self, input: Predecessor) -> Option<String> {
-        let dependency = &self.list[input.dependency];
-        let path = dependency.path.as_ref()?;
-        if !dependency.gathers() {
-            return Some(path.clone());
-        }
-        if let Some(template) = Template::parse(path).ok().filter(|it| it.axes().count() > 0) {
-            return Some(template.fill(&dependency.gathered_values(input.nth)));
-        }
-        let digits = self.source_units(input.dependency).saturating_sub(1).to_string().len();
-        Some(format!("{path}/{:0digits$}/{}", input.unit, dependency.output))
     }
 }
 
@@ -125,11 +153,7 @@ fn check_sizes(dependencies: &Dependencies) -> Result<(), DependencyError> {
         return Err(DependencyError::TooMany { what, count, max });
     }
     let units: u64 = dependencies.lengths.iter().copied().map(u64::from).product();
-    let edges = dependencies.list.iter().zip(&dependencies.edges);
-    let edges = edges.map(|(it, edges)| {
-        listed(it).map_or_else(|| units * edges.fan_in_max(), |pairs| units.max(pairs as u64))
-    });
-    match edges.sum() {
+    match dependencies.edges.iter().map(|edges| edges.size(units)).sum() {
         edges if edges > EDGES_MAX => Err(DependencyError::Edges(edges)),
         _ => Ok(()),
     }

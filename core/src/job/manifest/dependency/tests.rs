@@ -11,7 +11,13 @@ fn axis(name: &str, count: i64) -> Axis {
 
 fn on_stage(selection: Selection, is_first_only: bool, path: &str) -> Dependency {
     let origin = Origin::Stage { manifest: Digest::of(b"stage"), selection, is_first_only };
-    Dependency { origin, output: "out".to_owned(), path: Some(path.to_owned()) }
+    Dependency {
+        origin,
+        output: "out".to_owned(),
+        path: Some(path.to_owned()),
+        if_missing: Default::default(),
+        is_control: false,
+    }
 }
 
 /// The source has axes of 4, 3, 2 and 5; this job of 2, 5, 7 and 3.
@@ -61,7 +67,7 @@ fn gathered_inputs_are_numbered_or_named_by_their_parameters() {
 fn a_scan_can_resume_at_any_predecessor() {
     let listed = Selection::Listed { units_total: 9, pairs: vec![(0, 1), (1, 2), (1, 8)] };
     let previous = Dependency {
-        origin: Origin::Previous { first: None },
+        origin: Origin::Previous { first: None, gathered: Vec::new() },
         ..on_stage(listed.clone(), false, "p")
     };
     let dependencies =

@@ -1,0 +1,98 @@
+//! Submits a single job, without automatic reuse.
+
+use bytes::Bytes;
+use manyhands_proto::convert::{Fault, MANIFEST_SIGNATURE};
+use manyhands_proto::identity::Identity;
+use manyhands_proto::v1;
+use thiserror::Error;
+use tonic::{Code, Status};
+
+use crate::job_file::JobFile;
+use crate::session::Session;
+use crate::upload::{self, UploadError, Uploaded};
+
+/// An error while submitting a job.
+#[derive(Debug, Error)]
+pub enum SubmitError {
+    /// An upload failed.
+    #[error(transparent)]
+    Upload(#[from] UploadError),
+    /// Files went missing between upload and submission.
+    #[error("the coordinator has lost {0} of the uploaded files; submit the job again")]
+    Lost(usize),
+    /// A request to the coordinator failed.
+    #[error("{}", .0.message())]
+    Refused(#[from] Status),
+}
+
+/// Uploads the blobs that the coordinator lacks, and submits the job.
+///
+/// # Errors
+/// See [`SubmitError`]. No job is created, but uploaded blobs need not be uploaded again.
+pub async fn submit(
+    session: &Session,
+    identity: &Identity,
+    job_file: JobFile,
+) -> Result<(v1::SubmitReply, Uploaded), SubmitError> {
+    submit_reusing(session, identity, job_file, None).await
+}
+
+/// Like [`submit`], but reuses the results of identical units of the job `source`, if any.
+///
+/// # Errors
+/// As [`submit`].
+pub async fn submit_reusing(
+    session: &Session,
+    identity: &Identity,
+    job_file: JobFile,
+    source: Option<u64>,
+) -> Result<(v1::SubmitReply, Uploaded), SubmitError> {
+    let manifest = &job_file.manifest;
+    let features = [
+        (!manifest.allows_browsers(), "`browsers = false`"),
+        (!manifest.dependencies().is_empty(), "inputs from other units"),
+        (manifest.seed().is_some(), "`seed`"),
+    ];
+    let new_feature = features.into_iter().find_map(|(is_used, name)| is_used.then_some(name));
+    let request = signed_request(identity, &job_file);
+    let uploaded =
+        upload::upload_via(&session.blobs(), Some(session.transfers()), job_file.blobs).await?;
+    let reply = match source {
+        _ if !job_file.manifest.allows_browsers() => {
+            let request = v1::SubmitWithoutBrowsersRequest { submit: Some(request), source };
+            session.jobs().submit_without_browsers(request).await
+        }
+        Some(source) => {
+            session.jobs().extend(v1::ExtendRequest { submit: Some(request), source }).await
+        }
+        None => session.jobs().submit(request).await,
+    };
+    let reply = reply.map_err(|status| explain_unsupported(status, new_feature))?.into_inner();
+    match reply.missing.len() {
+        0 => Ok((reply, uploaded)),
+        lost => Err(SubmitError::Lost(lost)),
+    }
+}
+
+pub(super) fn signed_request(identity: &Identity, job_file: &JobFile) -> v1::SubmitRequest {
+    let digest = job_file.digest.as_bytes();
+    v1::SubmitRequest {
+        manifest: Bytes::copy_from_slice(digest),
+        signature: Bytes::copy_from_slice(&identity.sign(MANIFEST_SIGNATURE, digest)),
+        secret: job_file.secret.map_or_else(Bytes::new, |it| Bytes::copy_from_slice(&it.0)),
+    }
+}
+
+/// Rewords the error of a coordinator that predates `feature`. Such a coordinator rejects the new
+/// field as a non-canonical encoding, or lacks the RPC.
+fn explain_unsupported(status: Status, feature: Option<&str>) -> Status {
+    let is_unknown = status.code() == Code::Unimplemented
+        || status.message().ends_with(&Fault::NotCanonical.to_string());
+    match feature.filter(|_| is_unknown) {
+        Some(feature) => Status::failed_precondition(format!(
+            "the coordinator is too old for {feature}; ask its operator to update it, or remove \
+             that setting from the job file"
+        )),
+        None => status,
+    }
+}

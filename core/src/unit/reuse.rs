@@ -1,0 +1,83 @@
+//! Copies a unit's verified result, for an identical unit of another job.
+
+use std::collections::BTreeSet;
+
+use crate::base::id::UnitId;
+use crate::job::{Job, JobState};
+use crate::unit::replica::{Replica, ReplicaState, Verdict};
+use crate::unit::{UnitState, WorkUnit, transition};
+
+impl WorkUnit {
+    /// The replicas that voted for its accepted result.
+    pub(crate) fn valid_votes(&self) -> impl Iterator<Item = &Replica> {
+        self.voters().filter(|replica| replica.verdict() == Some(Verdict::Valid))
+    }
+
+    /// Whether its result holds for another memory limit. One vote suffices, since a host that
+    /// resumed a checkpoint cannot tell.
+    pub(crate) fn had_enough_memory(&self) -> bool {
+        self.valid_votes().filter_map(Replica::usage).any(|usage| usage.had_enough_memory)
+    }
+
+    /// Whether its result holds for any seed. Audits do not check that claim, and one false claim
+    /// would give the same result to many units, so it counts only under a quorum.
+    pub(crate) fn ignores_seed(&self, job: &Job) -> bool {
+        let mut usages = self.valid_votes().filter_map(Replica::usage);
+        job.policy.confidence.is_none() && usages.all(|usage| usage.ignored_seed)
+    }
+
+    /// Builds the done unit `id` with this unit's result, if that is still valid. `job` is this
+    /// unit's, and `tainted` has its chains with a host that was caught.
+    pub(crate) fn copy_as(&self, id: UnitId, job: &Job, tainted: &BTreeSet<u16>) -> Option<Self> {
+        let canonical = self.canonical()?;
+        // A cancelled job keeps the results of hosts that were caught.
+        let is_untainted = |replica: &Replica| !tainted.contains(&replica.chain);
+        let is_valid = match self.reused_from {
+            Some(_) => tainted.is_empty(),
+            None => transition::is_supported(self, &job.policy, is_untainted),
+        };
+        // The source had finished, but may have been reopened since.
+        let is_audited = job.policy.confidence.is_none()
+            || job.state == JobState::Finished
+            || self.reopened == 0;
+        if !is_valid || !is_audited || job.deleted_at.is_some() {
+            return None;
+        }
+        let mut copy = Self { raised: self.raised.clone(), ..Self::new(id) };
+        for vote in self.valid_votes().filter(|it| is_untainted(it)) {
+            // Hosts whose checkpoints the vote continued have contributed to it.
+            let chain = copy.next_number();
+            let earlier = self.replicas.iter().filter(|it| it.chain == vote.chain);
+            for replica in earlier.filter(|it| it.number != vote.number) {
+                let replica = copy_replica(replica, copy.next_number(), chain);
+                // `is_voice` is set if the replica counts as a vote.
+                copy.add(Replica { is_voice: false, state: ReplicaState::Aborted, ..replica });
+            }
+            copy.add(copy_replica(vote, copy.next_number(), chain));
+        }
+        let first = copy.first_valid()?.number;
+        if let ReplicaState::Success { outputs, .. } = &mut copy.replica_mut(first)?.state {
+            *outputs = canonical.outputs().to_vec();
+        }
+        copy.state = UnitState::Done { canonical: first };
+        copy.reused_from = Some(self.reused_from.unwrap_or(self.id));
+        copy.drop_inline_outputs();
+        copy.discard(self.discarded().to_vec());
+        Some(copy)
+    }
+}
+
+/// Copies a replica without its credit, or its signatures and checkpoints, which are bound to the
+/// source's manifest.
+fn copy_replica(replica: &Replica, number: u16, chain: u16) -> Replica {
+    Replica {
+        number,
+        chain,
+        is_paid: false,
+        signed: None,
+        sealed: None, // commitment hash
+        resumed_from: None,
+        checkpoint: None,
+        ..replica.clone()
+    }
+}
