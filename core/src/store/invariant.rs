@@ -24,7 +24,7 @@ use crate::job::policy::Policy;
 use crate::job::{Counts, Job, JobState, Tally};
 use crate::store::Store;
 use crate::unit::dispute::Dispute;
-use crate::unit::replica::ReplicaState;
+use crate::unit::replica::{Replica, ReplicaState, Verdict};
 use crate::unit::{UnitState, WorkUnit};
 
 /// Checks the invariants that hold between any two commands.
@@ -76,10 +76,17 @@ pub fn check_step(before: &dyn Store, after: &dyn Store) -> Result<(), Violation
     for (id, old) in &before.disputes {
         dispute::check_step(old, after.disputes.get(id))?;
     }
+    // The invalid verdicts of a job that were withdrawn.
+    let withdrawn = |job| {
+        let is_invalid = |it: &Replica| it.verdict() == Some(Verdict::Invalid);
+        let old = before.units.iter().filter(|unit| unit.id.job == job);
+        let pairs = old.flat_map(|old| old.replicas.iter().zip(&units[&old.id].replicas));
+        pairs.map(|(old, new)| u32::from(is_invalid(old) && !is_invalid(new))).sum()
+    };
     for (id, old) in before.jobs.iter().filter(|(_, job)| job.is_ended()) {
         let new = after.jobs.get(id);
         let is_reopened = new.is_some_and(|new| new.tally.reopened > old.tally.reopened);
-        let is_same = new.is_some_and(|new| is_unchanged(old, new));
+        let is_same = new.is_some_and(|new| is_unchanged(old, new, withdrawn(*id)));
         let has_failed = old.counts.failed > 0 || old.counts.cancelled > 0;
         let is_retried = has_failed
             && new.is_some_and(|new| new.ended_at.is_none_or(|at| Some(at) > old.ended_at));
@@ -99,12 +106,13 @@ pub fn check_step(before: &dyn Store, after: &dyn Store) -> Result<(), Violation
 }
 
 /// Whether an ended job is unchanged, except for replicas without a vote: those may still be
-/// compared, returned or leased for a repair.
-fn is_unchanged(old: &Job, new: &Job) -> bool {
+/// compared, returned or leased for a repair. `withdrawn` invalid verdicts no longer count.
+fn is_unchanged(old: &Job, new: &Job, withdrawn: u32) -> bool {
     let Job { tally: Tally { leased, compared, valid, invalid, .. }, stored_bytes, expiry, .. } =
         *new;
-    let is_monotonic =
-        valid >= old.tally.valid && invalid >= old.tally.invalid && compared <= old.tally.compared;
+    let is_monotonic = valid >= old.tally.valid
+        && invalid + withdrawn >= old.tally.invalid
+        && compared <= old.tally.compared;
     let tally = Tally { leased, compared, valid, invalid, ..old.tally };
     // These may be adjusted for a retry.
     let Policy { priority, deadline_ms, lease_ms, .. } = new.policy;

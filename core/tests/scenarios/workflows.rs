@@ -4,7 +4,7 @@ mod study;
 
 use manyhands_core::account::quota::Change;
 use manyhands_core::api::command::{
-    Allot, Command, DefineWorkflow, Delete, Outcome, ReplicaReport,
+    Allot, Cancel, Command, DefineWorkflow, Delete, Outcome, ReplicaReport,
 };
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::Reply;
@@ -228,6 +228,31 @@ fn job_that_is_read_is_neither_deleted_nor_expired() {
     let late =
         submit("late", Vec::new(), vec![dependency_on("sum", Vec::new(), false)], quorum_of(2));
     assert_eq!(study.grid.send(late), Reply::Refused(Refusal::UnknownSource(Digest::of(b"sum"))));
+}
+
+#[test]
+fn outvoted_host_is_cleared_although_its_units_are_not_judged_again() {
+    for is_cancelled_first in [true, false] {
+        let mut study = Study::new(3, 2);
+        let ([victim], pair, honest) = (study.hosts::<1>(), study.hosts::<2>(), study.hosts::<2>());
+        study.round(&honest, no_tampering);
+        study.round(&[victim], no_tampering);
+        study.round(&pair, |_| Some(success("lie")));
+        assert!(study.grid.host_row(victim).is_suspended());
+        let cancel = |study: &mut Study| {
+            study.grid.send(Command::Cancel(Cancel { job: RUN, by: SCIENTIST }));
+            study.settle();
+        };
+        if is_cancelled_first {
+            cancel(&mut study);
+        }
+        study.catch(pair[0], honest);
+        study.settle();
+        cancel(&mut study);
+        let (victim, liar) = (study.grid.host_row(victim), study.grid.host_row(pair[0]));
+        assert_eq!((victim.is_suspended(), victim.counters.invalid), (false, 0));
+        assert!(liar.is_suspended());
+    }
 }
 
 #[test]

@@ -135,4 +135,12 @@ mod tests {
         assert!(runs.iter().any(|it| it.fan_outs_revised > 0));
         assert!(runs.iter().any(|it| it.stops_revised > 0));
     }
+
+    /// With these seeds, the colluders outvote an honest host on units that then start again.
+    #[test]
+    fn outvoted_host_is_cleared_after_a_retraction() {
+        for seed in [113, 861] {
+            check_liveness(seed).unwrap_or_else(|it| panic!("seed {seed}: {it}"));
+        }
+    }
 }

@@ -11,8 +11,8 @@ use crate::base::limits::REOPEN_BATCH;
 use crate::engine::state::context::Context;
 use crate::engine::state::rows::Rows;
 use crate::engine::unit::advance::{advance, count_as_open, recompute};
-use crate::engine::unit::payment;
 use crate::engine::unit::settle::{ResultChange, update_host_stats};
+use crate::engine::unit::{blame, payment};
 use crate::host::Host;
 use crate::job::JobState;
 use crate::job::workflow::Scope;
@@ -50,6 +50,7 @@ pub(crate) fn load(
 /// Rechecks the batch, and advances the host's cursor.
 pub(crate) fn reopen(rows: &mut Rows, reopening: &Reopening, cx: &mut Context<'_>) {
     for unit in &reopening.units {
+        withdraw_final_verdicts(rows, *unit, cx);
         recheck(rows, *unit, cx);
     }
     let host = rows.host_mut(reopening.host);
@@ -87,6 +88,36 @@ pub(crate) fn recheck(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     let unit = rows.unit_mut(id);
     unit.reopened = unit.reopened.saturating_add(1);
     reopen_unit(rows, id, test, cx);
+}
+
+/// Withdraws invalid verdicts if the result that they rest on has lost its quorum, and reopening
+/// cannot revise them: the unit has since started again, or its job was cancelled.
+fn withdraw_final_verdicts(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+    let (tainted, job) = (rows.tainted_chains(id), rows.job(id.job));
+    let Some(unit) = rows.unit(id).filter(|_| job.policy.confidence.is_none()) else { return };
+    let judged = |verdict| {
+        let past = unit.replicas.iter().filter(|it| job.is_cancelled() || it.number < unit.first);
+        past.filter(move |it| it.verdict() == Some(verdict))
+    };
+    let votes_left = |class| {
+        judged(Verdict::Valid)
+            .filter(|it| it.class() == class && !tainted.contains(&it.chain))
+            .count()
+    };
+    let has_lost_quorum = judged(Verdict::Valid).any(|it| {
+        tainted.contains(&it.chain) && votes_left(it.class()) < usize::from(job.policy.quorum)
+    });
+    let refuted: Vec<u16> = judged(Verdict::Invalid).map(|it| it.number).collect();
+    if !has_lost_quorum || refuted.is_empty() {
+        return;
+    }
+    for number in refuted {
+        if let Some(replica) = rows.unit_mut(id).replica_mut(number) {
+            replica.set_verdict(Verdict::Inconclusive);
+        }
+        revert_verdict(rows, id, number, Verdict::Invalid);
+    }
+    blame::reinstate_unrefuted(rows, id, cx);
 }
 
 /// The test for a unit that has lost a vote. A test applies to a result, so if no result is left,

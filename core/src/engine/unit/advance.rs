@@ -1,7 +1,7 @@
 //! Applies a unit's state transitions, and their consequences for hosts, the job and the ledger.
 
 use super::settle::{abort_leases, settle};
-use super::{dispute, sampling};
+use super::{blame, dispute, sampling};
 use crate::base::backoff;
 use crate::base::id::{JobId, ReplicaId, UnitId};
 use crate::base::time::Timestamp;
@@ -104,6 +104,7 @@ pub(crate) fn block(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
         *if job.may_release() { &mut job.counts.waiting } else { &mut job.counts.cancelled } += 1;
     }
     let aborted = transition::block(rows.unit_mut(id));
+    blame::reinstate_unrefuted(rows, id, cx);
     abort_leases(rows, id, &aborted, cx);
     cx.effects.job_changed(id.job);
 }
@@ -152,6 +153,7 @@ pub(crate) fn end_unstarted(rows: &mut Rows, id: UnitId, state: UnitState, cx: &
 /// Skips an open unit of a job that has stopped.
 pub(crate) fn skip(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     let aborted = transition::skip(rows.unit_mut(id));
+    blame::reinstate_unrefuted(rows, id, cx);
     abort_leases(rows, id, &aborted, cx);
     let counts = &mut rows.job_mut(id.job).counts;
     counts.open -= 1;
@@ -172,6 +174,7 @@ pub(crate) fn cancel_job(rows: &mut Rows, id: JobId, cx: &mut Context<'_>) {
 pub(crate) fn cancel(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     dispute::cancel(rows, id, cx);
     let aborted = transition::cancel(rows.unit_mut(id));
+    blame::reinstate_unrefuted(rows, id, cx);
     rows.unit_mut(id).edit_dataflow(|it| it.previous = None);
     abort_leases(rows, id, &aborted, cx);
     let counts = &mut rows.job_mut(id.job).counts;

@@ -13,7 +13,7 @@ use crate::engine::state::rows::Rows;
 use crate::host::{Host, HostState};
 use crate::trust::statement::Class;
 use crate::unit::WorkUnit;
-use crate::unit::replica::Replica;
+use crate::unit::replica::{Replica, Verdict};
 
 /// Each suspension is this many times as long as the previous one. Other hosts pay for auditing a
 /// host after each return, so a repeatedly faulty machine should be repaired first.
@@ -93,6 +93,28 @@ pub(crate) fn reinstate_outvoted(
             reinstate(rows.host_mut(host), cx);
         }
     }
+}
+
+/// Reinstates hosts that were suspended for a result which no verdict refutes any more. This is for
+/// a unit whose replicas will not be compared again, so that no later quorum can vindicate them.
+pub(crate) fn reinstate_unrefuted(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+    // With a confidence, disputes also suspend hosts, and leave no verdict on a result.
+    let has_quorum = rows.job(id.job).policy.confidence.is_none();
+    let Some(unit) = rows.unit(id).filter(|_| has_quorum) else { return };
+    let refuted = unit.replicas.iter().filter(|it| it.verdict() == Some(Verdict::Invalid));
+    let refuted: Vec<_> = refuted.map(Replica::class).collect();
+    let mut unrefuted = Vec::new();
+    for replica in unit.replicas.iter().filter(|it| it.class().is_some()) {
+        let is_cause = matches!(
+            rows.host(replica.host).state,
+            HostState::Suspended { unit: Some(unit), .. } if unit == id
+        );
+        let mut own = unit.replicas.iter().filter(|it| it.host == replica.host);
+        if is_cause && !own.any(|it| refuted.contains(&it.class())) {
+            unrefuted.push(replica.host);
+        }
+    }
+    unrefuted.into_iter().for_each(|host| reinstate(rows.host_mut(host), cx));
 }
 
 /// Whether another volunteer reported the same result, even if they have been caught since.

@@ -285,8 +285,12 @@ pub(super) fn check_step(
             ReplicaState::HostError { .. } | ReplicaState::Aborted => before.state == after.state,
             ReplicaState::Success { .. } | ReplicaState::AppError { .. } => {
                 let was_open = before.verdict() == Some(Verdict::Inconclusive);
-                let may_change =
-                    was_open || is_reopened || is_tested || before.verdict() == after.verdict();
+                let is_kept = before.verdict() == after.verdict();
+                let is_withdrawn = before.verdict() == Some(Verdict::Invalid)
+                    && after.verdict() == Some(Verdict::Inconclusive)
+                    && (job.is_cancelled() || after.number < new.first)
+                    && has_caught_voter(new, hosts);
+                let may_change = was_open || is_reopened || is_tested || is_kept || is_withdrawn;
                 let is_wrong =
                     after.verdict() == Some(Verdict::Invalid) || !is_current_epoch(after, hosts);
                 let is_credit_valid = after.is_paid || !before.is_paid || is_wrong;
@@ -296,4 +300,9 @@ pub(super) fn check_step(
         ensure!(may_follow, "replica {replica} changed after its end")?;
     }
     Ok(())
+}
+
+fn has_caught_voter(unit: &WorkUnit, hosts: &BTreeMap<HostId, Host>) -> bool {
+    let mut valid = unit.replicas.iter().filter(|it| it.verdict() == Some(Verdict::Valid));
+    valid.any(|it| unit.chain(it).any(|link| !is_current_epoch(link, hosts)))
 }
