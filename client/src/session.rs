@@ -7,6 +7,7 @@ use manyhands_proto::v1::admin_client::AdminClient;
 use manyhands_proto::v1::blobs_client::BlobsClient;
 use manyhands_proto::v1::jobs_client::JobsClient;
 use manyhands_proto::v1::ledger_client::LedgerClient;
+use manyhands_proto::v1::plans_client::PlansClient;
 use manyhands_proto::v1::whereabouts_client::WhereaboutsClient;
 
 use crate::direct::Transfers;
@@ -39,6 +40,10 @@ impl Session {
     #[must_use]
     pub fn jobs(&self) -> JobsClient<link::Channel> {
         JobsClient::new(self.channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX)
+    }
+
+    pub(crate) fn plans(&self) -> PlansClient<link::Channel> {
+        PlansClient::new(self.channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
 
     /// Requests a URL that signs a browser in to the project's website.

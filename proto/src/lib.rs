@@ -41,6 +41,7 @@ pub mod peer;
 pub mod private;
 #[cfg(feature = "grpc")]
 pub mod pushback;
+mod released_traits;
 #[cfg(feature = "grpc")]
 pub mod site;
 pub mod statement;

@@ -54,7 +54,7 @@ pub async fn submit_workflow(
     let Options { fresh, replace, dry_run, reuse: extends, .. } = *options;
     let (name, sources) = (workflow.name.clone(), options.sources.clone());
     let request = v1::SubmitPlanRequest { name, stages, sources, fresh, replace, dry_run, extends };
-    let reply = match session.jobs().submit_plan(request).await {
+    let reply = match session.plans().submit(request).await {
         Err(status) if status.code() == Code::Unimplemented => {
             Box::pin(submit_separately(session, identity, workflow, options)).await?
         }

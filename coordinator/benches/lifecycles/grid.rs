@@ -13,6 +13,7 @@ use manyhands_proto::identity::Identity;
 use manyhands_proto::v1;
 use manyhands_proto::v1::blobs_client::BlobsClient;
 use manyhands_proto::v1::jobs_client::JobsClient;
+use manyhands_proto::v1::plans_client::PlansClient;
 use manyhands_test_support::job::{MODULE, digest_bytes, manifest};
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
@@ -100,7 +101,7 @@ impl Grid {
             let submit = Some(self.upload(manifest).await);
             request.stages.push(v1::submit_plan_request::Stage { submit, ..Default::default() });
         }
-        let replies = JobsClient::new(self.operator().await.1).submit_plan(request).await;
+        let replies = PlansClient::new(self.operator().await.1).submit(request).await;
         replies.unwrap().into_inner().message().await.unwrap().unwrap().job
     }
 

@@ -31,7 +31,6 @@ pub type StatusStream<T> = BoxStream<'static, Result<T, Status>>;
 /// The `Jobs` gRPC service as a trait object.
 pub type JobsService = dyn Jobs<
         WatchStream = StatusStream<v1::Job>,
-        SubmitPlanStream = StatusStream<v1::SubmitPlanReply>,
         OutputsStream = StatusStream<v1::UnitOutputs>,
         ReceiptStream = StatusStream<v1::DocumentChunk>,
     >;

@@ -21,6 +21,7 @@ use manyhands_proto::v1::cluster_server::ClusterServer;
 use manyhands_proto::v1::jobs_server::JobsServer;
 use manyhands_proto::v1::ledger_server::LedgerServer;
 use manyhands_proto::v1::peers_server::PeersServer;
+use manyhands_proto::v1::plans_server::PlansServer;
 use manyhands_proto::v1::site_server::SiteServer;
 use manyhands_proto::v1::tracker_server::TrackerServer;
 use manyhands_proto::v1::transfers_server::TransfersServer;
@@ -46,6 +47,7 @@ pub(crate) fn routes(shared: &Arc<Shared>) -> Routes {
     }
     Routes::new(service!(WorkServer, work::Work, max))
         .add_service(service!(JobsServer, Jobs, max))
+        .add_service(service!(PlansServer, Jobs, max))
         .add_service(service!(BlobsServer, blobs::BlobService, max))
         .add_service(service!(TransfersServer, transfers::Transfers, max))
         .add_service(service!(LedgerServer, ledger::Ledger, max))

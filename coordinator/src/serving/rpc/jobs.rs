@@ -41,6 +41,21 @@ use crate::shared::{Shared, status, unexpected_reply};
 pub(crate) struct Jobs(pub(crate) Arc<Shared>);
 
 #[tonic::async_trait]
+impl v1::plans_server::Plans for Jobs {
+    type SubmitStream = StatusStream<v1::SubmitPlanReply>;
+
+    async fn submit(
+        &self,
+        request: Request<v1::SubmitPlanRequest>,
+    ) -> RpcResult<Self::SubmitStream> {
+        let (key, shared) = (self.0.callers.member(&request).await?, Arc::clone(&self.0));
+        let reply =
+            async move { Box::pin(plan::submit_signed(&shared, key, request.into_inner())).await };
+        Ok(Response::new(Box::pin(stream::once(reply))))
+    }
+}
+
+#[tonic::async_trait]
 impl v1::jobs_server::Jobs for Jobs {
     async fn join(&self, request: Request<v1::JoinRequest>) -> RpcResult<v1::JoinReply> {
         let key = self.0.callers.key(&request)?;
@@ -91,18 +106,6 @@ impl v1::jobs_server::Jobs for Jobs {
         let stages = stages.into_iter().map(|stage| (JobId(stage.job), stage.temporary));
         let job = workflow::define(&self.0, key, None, stages.collect()).await?;
         Ok(Response::new(v1::DefineWorkflowReply { job: job.0 }))
-    }
-
-    type SubmitPlanStream = StatusStream<v1::SubmitPlanReply>;
-
-    async fn submit_plan(
-        &self,
-        request: Request<v1::SubmitPlanRequest>,
-    ) -> RpcResult<Self::SubmitPlanStream> {
-        let (key, shared) = (self.0.callers.member(&request).await?, Arc::clone(&self.0));
-        let reply =
-            async move { Box::pin(plan::submit_signed(&shared, key, request.into_inner())).await };
-        Ok(Response::new(Box::pin(stream::once(reply))))
     }
 
     async fn adjust(&self, request: Request<v1::AdjustRequest>) -> RpcResult<v1::Job> {
