@@ -19,13 +19,14 @@ use crate::grid::{Grid, JobNumber};
 const PRIVATE_TEXT: &str = "born 1815-12-10 in London\n";
 
 /// Submits a workflow that copies a private input through six generations, as blobs.
+/// The name is also an argument, so that no job reuses the results of another.
 fn submit_copies(grid: &Grid, name: &str) -> JobNumber {
     let module = wat::parse_str(include_str!("copy.wat")).unwrap();
     fs::write(grid.path("copy.wasm"), module).unwrap();
     fs::write(grid.path("person.txt"), PRIVATE_TEXT.repeat(4_000)).unwrap();
     grid.submit_text(&format!(
         "name = '{name}'\nmodule = 'copy.wasm'\nmemory = '2 MiB'\nprivate = true\nquorum.size = 2\n\
-         stdin = {{ previous = 'step', first.file = 'person.txt' }}\n\
+         args = ['{name}']\nstdin = {{ previous = 'step', first.file = 'person.txt' }}\n\
          axis = [{{ name = 'step', range = {{ start = 1, end = 6 }} }}]"
     ))
 }
