@@ -10,7 +10,7 @@ use manyhands_console::terminal::{Style, Terminal, plain, render};
 use manyhands_core::base::time::Span;
 use manyhands_proto::v1;
 
-use crate::plural::counted;
+use crate::plural::{counted, labelled};
 
 /// How often the bar is redrawn without an update.
 const TICK: Duration = Duration::from_millis(100);
@@ -169,12 +169,8 @@ pub(crate) fn describe_stage(stage: &v1::Job) -> String {
     if stage.is_deferred {
         return if has_ended(stage) { "no units" } else { "units not yet known" }.to_owned();
     }
-    let others = [(open, "running"), (skipped, "skipped"), (stage.reused, "reused")];
-    let others = others
-        .iter()
-        .filter(|(count, _)| *count > 0)
-        .map(|(count, what)| format!(", {count} {what}"));
-    format!("{} of {total} done{}", done + validated, others.collect::<String>())
+    let others = labelled(&[(open, "running"), (skipped, "skipped"), (stage.reused, "reused")]);
+    [vec![format!("{} of {total} done", done + validated)], others].concat().join(", ")
 }
 
 /// The reason why the job is waiting, or else its estimated remaining time.

@@ -145,7 +145,7 @@ impl Fetch<'_> {
             let path = names.get(&layout.path(number, &output.name));
             let is_temporary = temporary.contains(&output.name);
             if !is_temporary {
-                self.destination.link_known(&output.digest, &path);
+                self.destination.link_known(output.digest, output.bytes, &path);
             }
             let (session, dir, fetched) = (self.session, &self.destination.dir, &mut self.fetched);
             let outcome = match is_temporary {

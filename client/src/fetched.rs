@@ -56,7 +56,7 @@ pub fn digest_without(
             return Err(table.error(format!("a unit has more than {OUTPUTS_MAX} outputs")));
         }
         if cells.outcome != TEMPORARY {
-            verify_file(&dir.join(&file.path), &file)?;
+            verify_file(&dir.join(&file.path), file.digest, file.bytes)?;
         } else if intermediate.iter().any(|it| *it == file.name || matches(it, &file.name)) {
             absent += 1;
         } else {
@@ -114,16 +114,16 @@ fn parse_output(cells: &Cells) -> Result<Option<Output>, String> {
 }
 
 /// Checks the file's size and digest. Reads no more than one byte beyond the expected size.
-fn verify_file(path: &Path, expected: &Output) -> Result<(), FetchedError> {
+pub(crate) fn verify_file(path: &Path, digest: Digest, bytes: u64) -> Result<(), FetchedError> {
     let io_error = |error| FetchedError::Io { path: path.to_owned(), error };
     let metadata = std::fs::metadata(path).map_err(io_error)?;
-    if !metadata.is_file() || metadata.len() != expected.bytes {
+    if !metadata.is_file() || metadata.len() != bytes {
         return Err(FetchedError::Changed(path.to_owned()));
     }
-    let file = File::open(path).map_err(io_error)?.take(expected.bytes.saturating_add(1));
+    let file = File::open(path).map_err(io_error)?.take(bytes.saturating_add(1));
     let mut hasher = blake3::Hasher::new();
     hasher.update_reader(file).map_err(io_error)?;
-    let is_same = Digest(hasher.finalize().into()) == expected.digest;
+    let is_same = Digest(hasher.finalize().into()) == digest;
     if is_same { Ok(()) } else { Err(FetchedError::Changed(path.to_owned())) }
 }
 

@@ -9,11 +9,11 @@ use manyhands_console::failure::Failure;
 use manyhands_console::terminal::plain;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::job::manifest::dependency::IfMissing;
-use manyhands_core::job::manifest::{Dependency, Manifest, Role};
+use manyhands_core::job::manifest::{Dependency, Manifest};
 use manyhands_proto::convert::digest;
 use manyhands_proto::v1;
 
-use super::submit::{self, Loaded};
+use super::submit::{self, DEFERRED, Loaded, submitted_digest};
 use crate::context::Context;
 use crate::failure;
 use crate::plural::counted;
@@ -76,7 +76,7 @@ fn local(Loaded { workflow, sources, .. }: Loaded) -> Vec<Node> {
         sources.iter().map(|(job, it)| Node::source(*job, it.digest)).collect();
     for stage in workflow.stages {
         let units = match stage.job.manifest.plan() {
-            Some(_) => "units depend on results".to_owned(),
+            Some(_) => DEFERRED.to_owned(),
             None => counted(stage.job.manifest.units_total(), "unit"),
         };
         let name = if stage.name.is_empty() { workflow.name.clone() } else { stage.name };
@@ -134,9 +134,7 @@ fn positions(nodes: &[Node]) -> BTreeMap<Digest, usize> {
     let mut positions = BTreeMap::new();
     for (at, node) in nodes.iter().enumerate() {
         positions.insert(node.digest, at);
-        if let Some(Role::Expansion(of)) = node.manifest.as_ref().map(Manifest::role) {
-            positions.insert(*of, at);
-        }
+        positions.extend(node.manifest.iter().map(|it| (submitted_digest(it, node.digest), at)));
     }
     positions
 }

@@ -15,10 +15,13 @@ use manyhands::submission::{self, Options};
 use manyhands::workflow;
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::plain;
+use manyhands_core::base::digest::Digest;
+use manyhands_core::job::manifest::{Manifest, Role};
 use manyhands_core::job::private::JobSecret;
 use manyhands_proto::v1;
 
 pub(crate) use self::job::{Submitted, submit};
+pub(super) use self::stages::DEFERRED;
 use self::stages::{SubmittedStage, SubmittedWorkflow};
 use super::watch;
 use crate::context::Context;
@@ -78,7 +81,9 @@ impl Submit {
         options.reuse = self.reuse.filter(|_| workflow.is_plain_job());
         let submitting = submission::submit_workflow(&session, &identity, &workflow, &options);
         let (reply, uploads) = Box::pin(submitting).await.map_err(failure::submit)?;
-        let previous = reuse::Previous::load(&session, reply.previous).await;
+        let needs_previous = self.dry_run || !(self.json || self.fresh);
+        let previous = reply.previous.filter(|_| needs_previous);
+        let previous = reuse::Previous::load(&session, previous).await;
         if self.dry_run {
             dry_run::print(context, &session, &workflow, (&reply, &previous), self.json).await?;
             self.print_running(context, &reply.running);
@@ -196,6 +201,12 @@ pub(super) async fn read_workflow(
         context.terminal.note(&plain(warning));
     }
     Ok(Loaded { workflow, sources, options })
+}
+
+/// The digest under which the job with this manifest and `digest` was submitted. For an expansion,
+/// that is its deferred stage's.
+pub(super) fn submitted_digest(manifest: &Manifest, digest: Digest) -> Digest {
+    if let Role::Expansion(of) = manifest.role() { *of } else { digest }
 }
 
 /// Fails if a source job was cancelled, and warns if it has failed units.

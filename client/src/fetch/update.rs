@@ -38,20 +38,14 @@ impl Destination {
 
     /// Links an earlier version's file with this digest to `path`. If there is none, or it has been
     /// edited since, the output is downloaded.
-    pub(super) fn link_known(&mut self, digest: &Digest, path: &str) {
-        let (old, new) = (self.known.get_mut(digest).and_then(Vec::pop), self.dir.join(path));
-        if let Some((old, folder)) = old.filter(|old| has_digest(old, digest)).zip(new.parent()) {
+    pub(super) fn link_known(&mut self, digest: Digest, bytes: u64, path: &str) {
+        let is_intact =
+            |old: &PathBuf| !old.is_symlink() && fetched::verify_file(old, digest, bytes).is_ok();
+        let (old, new) = (self.known.get_mut(&digest).and_then(Vec::pop), self.dir.join(path));
+        if let Some((old, folder)) = old.filter(is_intact).zip(new.parent()) {
             drop(fs::create_dir_all(folder).and_then(|()| fs::hard_link(old, &new)));
         }
     }
-}
-
-fn has_digest(path: &Path, digest: &Digest) -> bool {
-    let mut hasher = blake3::Hasher::new();
-    let read = || fs::File::open(path).and_then(|file| hasher.update_reader(file).map(drop));
-    path.symlink_metadata().is_ok_and(|it| it.is_file())
-        && { read }().is_ok()
-        && hasher.finalize() == digest.0
 }
 
 /// The folder into which the stages of a workflow are fetched.

@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use super::reuse::Previous;
 use crate::context::Context;
-use crate::plural::counted;
+use crate::plural::{counted, labelled};
 
 /// The number of a unit's parameters that identify it in the report.
 const PARAMETERS_SHOWN: usize = 4;
@@ -76,16 +76,14 @@ impl<'a> StageReport<'a> {
     }
 
     fn summary(&self) -> String {
-        let counts = [
+        let counts = labelled(&[
             (self.unfinished, "unfinished"),
             (self.failed, "failed"),
             (self.computed.into(), "to compute"),
             (self.undecided.into(), "to compute if inputs change"),
             (self.reused.into(), "reused"),
             (self.skipped.into(), "skipped"),
-        ];
-        let counts = counts.iter().filter(|(units, _)| *units > 0);
-        let counts: Vec<String> = counts.map(|(units, what)| format!("{units} {what}")).collect();
+        ]);
         match (self.job, self.units) {
             (Some(job), _) if counts.is_empty() => format!("unchanged, job {job}"),
             (Some(job), _) => format!("unchanged, job {job}: {}", counts.join(", ")),

@@ -14,7 +14,7 @@ use super::job::Submitted;
 use crate::context::Context;
 
 /// Describes a stage that gets its units, and the job that has them, later.
-const DEFERRED: &str = "units depend on results";
+pub(crate) const DEFERRED: &str = "units depend on results";
 
 /// A submitted workflow.
 #[derive(Debug, Serialize)]

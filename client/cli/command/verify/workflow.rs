@@ -13,6 +13,7 @@ use manyhands_proto::identity::PublicKey;
 
 use super::outputs::check_outputs;
 use super::report::Report;
+use crate::command::submit::submitted_digest;
 use crate::context::Context;
 use crate::plural::counted;
 use crate::signer::Signer;
@@ -92,7 +93,7 @@ fn check_inputs(context: &Context, verified: &Verified, path: &Path) -> Result<(
     // A workflow's own number follows that of its last stage.
     let find = |number| {
         let job = jobs.range(..=number).next_back()?.1;
-        let digest = if let Role::Expansion(of) = job.manifest.role() { *of } else { job.digest };
+        let digest = submitted_digest(&job.manifest, job.digest);
         Some((number, jobs.values().find(|it| it.digest == digest)?.clone()))
     };
     let sources = file.jobs_read().into_iter().filter_map(find).collect();
@@ -101,8 +102,7 @@ fn check_inputs(context: &Context, verified: &Verified, path: &Path) -> Result<(
         file.describe(secret, &FileCache::new(None), &sources).map_err(Failure::bad_input)?;
     let mut stages = verified.stages.iter().filter(|stage| stage.folder.is_some());
     let is_unmatched = |stage: &&VerifiedStage| {
-        let submitted =
-            if let Role::Expansion(of) = stage.manifest.role() { *of } else { stage.digest };
+        let submitted = submitted_digest(&stage.manifest, stage.digest);
         workflow.stages.iter().all(|it| it.job.digest != submitted)
     };
     let Some(stage) = stages.find(is_unmatched) else { return Ok(()) };
