@@ -8,6 +8,7 @@ use manyhands_core::base::time::Span;
 use manyhands_proto::v1;
 
 use crate::context::Context;
+use crate::operator::GridArgs;
 use crate::parse::parse_value;
 
 /// Put a job on hold: running units finish, but no new ones start
@@ -17,6 +18,8 @@ pub(crate) struct Hold {
     /// The job's number
     #[arg(value_parser = parse_value::<u64>)]
     job: u64,
+    #[command(flatten)]
+    grid: GridArgs,
 }
 
 /// Resume a job that is on hold
@@ -26,6 +29,8 @@ pub(crate) struct Release {
     /// The job's number
     #[arg(value_parser = parse_value::<u64>)]
     job: u64,
+    #[command(flatten)]
+    grid: GridArgs,
 }
 
 /// Change the priority or the deadline of a job
@@ -44,12 +49,15 @@ pub(crate) struct Adjust {
     /// Time that a host has to report a unit; an extension also applies to running units
     #[arg(long, group = "change", value_name = "DURATION", value_parser = deadline)]
     deadline: Option<Span>,
+    #[command(flatten)]
+    grid: GridArgs,
 }
 
 impl Hold {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let job = self.job;
-        adjust(context, v1::AdjustRequest { job, held: Some(true), ..Default::default() }).await?;
+        let request = v1::AdjustRequest { job, held: Some(true), ..Default::default() };
+        adjust(context, &self.grid, request).await?;
         context.terminal.line(&format!(
             "job {job} is on hold: running units finish; `manyhands release {job}` resumes it"
         ))
@@ -59,7 +67,8 @@ impl Hold {
 impl Release {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let job = self.job;
-        adjust(context, v1::AdjustRequest { job, held: Some(false), ..Default::default() }).await?;
+        let request = v1::AdjustRequest { job, held: Some(false), ..Default::default() };
+        adjust(context, &self.grid, request).await?;
         context.terminal.line(&format!("released job {job}"))
     }
 }
@@ -68,14 +77,18 @@ impl Adjust {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let (priority, deadline_ms) = (self.priority.map(u32::from), self.deadline.map(|it| it.0));
         let request = v1::AdjustRequest { job: self.job, held: None, priority, deadline_ms };
-        let job = adjust(context, request).await?;
+        let job = adjust(context, &self.grid, request).await?;
         let (id, priority, deadline) = (job.id, job.priority(), Span(job.deadline_ms()));
         context.terminal.line(&format!("job {id} now has priority {priority}, deadline {deadline}"))
     }
 }
 
-async fn adjust(context: &Context, request: v1::AdjustRequest) -> Result<v1::Job, Failure> {
-    let (session, _) = context.session().await?;
+async fn adjust(
+    context: &Context,
+    grid: &GridArgs,
+    request: v1::AdjustRequest,
+) -> Result<v1::Job, Failure> {
+    let session = grid.session(context).await?;
     Ok(session.jobs().adjust(request).await?.into_inner())
 }
 

@@ -8,6 +8,7 @@ use manyhands_console::terminal::plain;
 use manyhands_proto::v1;
 
 use crate::context::Context;
+use crate::operator::GridArgs;
 use crate::parse::parse_value;
 
 /// Cancel a job or all stages of a workflow; finished results are kept
@@ -17,11 +18,13 @@ pub(crate) struct Cancel {
     /// The job's number
     #[arg(value_parser = parse_value::<u64>)]
     job: u64,
+    #[command(flatten)]
+    grid: GridArgs,
 }
 
 impl Cancel {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let (session, _) = context.session().await?;
+        let session = self.grid.session(context).await?;
         let request = v1::CancelRequest { job: self.job };
         let job = workflow::total(&session.jobs().cancel(request).await?.into_inner());
         let is_open =

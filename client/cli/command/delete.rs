@@ -10,6 +10,7 @@ use manyhands_console::terminal::plain;
 use manyhands_proto::v1;
 
 use crate::context::Context;
+use crate::operator::GridArgs;
 use crate::parse::parse_value;
 use crate::plural::counted;
 
@@ -26,12 +27,14 @@ pub(crate) struct Delete {
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
+    #[command(flatten)]
+    grid: GridArgs,
 }
 
 impl Delete {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let (session, _) = context.session().await?;
-        let Self { job, yes } = self;
+        let session = self.grid.session(context).await?;
+        let Self { job, yes, .. } = self;
         let state = session.jobs().get(v1::GetJobRequest { job }).await?.into_inner();
         let total = workflow::total(&state);
         if total.ended_at_ms.is_none() {

@@ -11,6 +11,7 @@ use manyhands_proto::v1;
 
 use crate::context::Context;
 use crate::operator::{GridArgs, invite};
+use crate::plural::counted;
 
 /// Create an invite for a volunteer or a scientist
 #[derive(Debug, Args)]
@@ -29,9 +30,22 @@ pub(crate) struct Invite {
     /// How many times the invite can be used
     #[arg(long, value_name = "N", default_value_t = 1)]
     uses: u32,
-    /// How long the invite is valid
-    #[arg(long, value_name = "DURATION", default_value = "7d", value_parser = quantity::span)]
-    expires: Span,
+    /// How long the invite is valid, or `never`
+    #[arg(long, value_name = "DURATION", default_value = "7d", value_parser = expiry)]
+    expires: Expiry,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Expiry {
+    After(Span),
+    Never,
+}
+
+fn expiry(text: &str) -> Result<Expiry, String> {
+    if text.trim().eq_ignore_ascii_case("never") {
+        return Ok(Expiry::Never);
+    }
+    quantity::span(text).map(Expiry::After).map_err(|error| error.to_string())
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -47,11 +61,15 @@ impl Invite {
         if self.role == Role::Scientist && !self.volunteer.is_empty() {
             return Err(Failure::bad_input("--volunteer applies only to --role worker"));
         }
+        let (expires_at_ms, expiry) = match self.expires {
+            Expiry::After(span) => (clock::now().plus(span).0, format!("expires in {span}")),
+            Expiry::Never => (0, "never expires".to_owned()),
+        };
         let request = v1::InviteRequest {
             role: v1::Role::from(self.role).into(),
             volunteer: self.volunteer,
             uses_max: self.uses,
-            expires_at_ms: clock::now().plus(self.expires).0,
+            expires_at_ms,
         };
         let session = self.grid.session(context).await?;
         let invite = invite(&session, &self.grid.address(context)?, request).await?;
@@ -62,10 +80,14 @@ impl Invite {
                  coordinator's settings file to its network address",
             );
         }
-        let usage = match self.role {
-            Role::Worker => "the volunteer joins with: manyhands worker --join INVITE",
-            Role::Scientist => "the scientist joins with: manyhands join INVITE",
+        let (member, usage) = match self.role {
+            Role::Worker => ("machine", "the volunteer joins with: manyhands worker --join INVITE"),
+            Role::Scientist => ("scientist", "the scientist joins with: manyhands join INVITE"),
         };
+        let members = counted(self.uses, member);
+        context.terminal.note(&format!(
+            "this invite admits {members} and {expiry}; --uses and --expires set these limits"
+        ));
         context.terminal.note(usage);
         Ok(())
     }

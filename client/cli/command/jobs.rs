@@ -15,6 +15,7 @@ use manyhands_proto::v1;
 
 use crate::context::Context;
 use crate::failure;
+use crate::operator::GridArgs;
 use crate::parse::parse_value;
 use crate::plural::counted;
 use crate::progress::{describe_forecast, describe_stage, failures, has_ended, units_ended};
@@ -34,11 +35,13 @@ pub(crate) struct Jobs {
     /// Print JSON
     #[arg(long)]
     json: bool,
+    #[command(flatten)]
+    grid: GridArgs,
 }
 
 impl Jobs {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let (session, _) = context.session().await?;
+        let session = self.grid.session(context).await?;
         match self.job {
             Some(job) => self.show(context, &session, job).await,
             None => self.show_all(context, &session).await,

@@ -12,6 +12,7 @@ use manyhands_proto::v1;
 
 use crate::context::Context;
 use crate::failure;
+use crate::operator::GridArgs;
 use crate::parse::parse_value;
 
 /// Maximum number of hosts to list, by descending number of valid results.
@@ -33,11 +34,13 @@ pub(crate) struct ShowReceipt {
     /// Print the signed receipt
     #[arg(long)]
     json: bool,
+    #[command(flatten)]
+    grid: GridArgs,
 }
 
 impl ShowReceipt {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let (session, _) = context.session().await?;
+        let session = self.grid.session(context).await?;
         let job = session.jobs().get(v1::GetJobRequest { job: self.job }).await?.into_inner();
         if job.is_dependent || !job.stages.is_empty() {
             return self.show_workflow(context, &session, &job).await;

@@ -9,6 +9,7 @@ use manyhands_proto::v1;
 
 use super::watch;
 use crate::context::Context;
+use crate::operator::GridArgs;
 use crate::parse::parse_value;
 use crate::plural::counted;
 
@@ -32,12 +33,14 @@ pub(crate) struct Retry {
     /// Watch the job until it has ended
     #[arg(long)]
     watch: bool,
+    #[command(flatten)]
+    grid: GridArgs,
 }
 
 impl Retry {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let (session, _) = context.session().await?;
-        let Self { job, memory, cpu, watch } = self;
+        let session = self.grid.session(context).await?;
+        let Self { job, memory, cpu, watch, grid } = self;
         let raised = RaisedLimits { memory_bytes: memory, cpu_ms: cpu };
         let raised = (!raised.is_empty()).then(|| raised.into());
         let request = v1::RetryRequest { job, raised, is_stage_only: false };
@@ -55,7 +58,7 @@ impl Retry {
         let units = counted(reply.units, "unit");
         context.terminal.line(&format!("retrying {units} of job {job}"))?;
         if watch {
-            let job = watch::watch_until_ended(context, &session, job).await?;
+            let job = watch::watch_until_ended(context, &grid, &session, job).await?;
             return watch::print_outcome(context, &job);
         }
         context.terminal.note(&format!("follow its progress with `manyhands watch {job}`"));

@@ -26,6 +26,7 @@ use self::stages::{SubmittedStage, SubmittedWorkflow};
 use super::watch;
 use crate::context::Context;
 use crate::failure;
+use crate::operator::GridArgs;
 use crate::parse::parse_value;
 
 /// Submit the job or workflow that a job file describes
@@ -105,7 +106,8 @@ impl Submit {
             self.print_hints(context, &workflow, &submitted, &previous);
         }
         if self.watch {
-            let job = watch::watch_until_ended(context, &session, reply.job).await?;
+            let joined = GridArgs::default();
+            let job = watch::watch_until_ended(context, &joined, &session, reply.job).await?;
             return watch::print_outcome(context, &job);
         }
         Ok(())

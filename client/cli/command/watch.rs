@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 use tonic::{Code, Status};
 
 use crate::context::Context;
+use crate::operator::GridArgs;
 use crate::parse::parse_value;
 use crate::plural::counted;
 use crate::progress::{Progress, has_ended};
@@ -29,12 +30,14 @@ pub(crate) struct Watch {
     /// The job's number
     #[arg(value_parser = parse_value::<u64>)]
     job: u64,
+    #[command(flatten)]
+    grid: GridArgs,
 }
 
 impl Watch {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let (session, _) = context.session().await?;
-        let job = watch_until_ended(context, &session, self.job).await?;
+        let session = self.grid.session(context).await?;
+        let job = watch_until_ended(context, &self.grid, &session, self.job).await?;
         print_outcome(context, &job)
     }
 }
@@ -42,6 +45,7 @@ impl Watch {
 /// Shows a job's progress until it ends, and returns its final state. A workflow counts as one job.
 pub(crate) async fn watch_until_ended(
     context: &Context,
+    grid: &GridArgs,
     session: &Session,
     job: u64,
 ) -> Result<v1::Job, Failure> {
@@ -76,7 +80,7 @@ pub(crate) async fn watch_until_ended(
             progress.interrupt(&format!("job {job}: {reason}"))?;
         }
         let deadline = *outage.lost_at.get_or_insert_with(Instant::now) + RECONNECT_TIMEOUT;
-        session = timeout_at(deadline, reconnect(context)).await.map_err(|_elapsed| {
+        session = timeout_at(deadline, reconnect(context, grid)).await.map_err(|_elapsed| {
             let cause = plain(status.message());
             Failure::failed(format!("cannot reconnect to the coordinator ({cause})"))
                 .hint(format!("the job is not affected; run `manyhands watch {job}` again later"))
@@ -109,10 +113,10 @@ impl Outage {
     }
 }
 
-async fn reconnect(context: &Context) -> Session {
+async fn reconnect(context: &Context, grid: &GridArgs) -> Session {
     loop {
         sleep(RECONNECT_INTERVAL).await;
-        if let Ok((session, _)) = Box::pin(context.session()).await {
+        if let Ok(session) = Box::pin(grid.session(context)).await {
             return session;
         }
     }

@@ -6,6 +6,7 @@ use manyhands_core::query::Subject;
 use manyhands_proto::v1;
 
 use crate::context::Context;
+use crate::operator::GridArgs;
 
 /// Explain why a job or a unit is waiting, or why a host has no work
 #[derive(Debug, Args)]
@@ -14,6 +15,8 @@ pub(crate) struct Why {
     /// A job (3), a unit (3/17) or a host (host 5)
     #[arg(required = true, num_args = 1..=2)]
     subject: Vec<String>,
+    #[command(flatten)]
+    grid: GridArgs,
 }
 
 fn parse(text: &str) -> Result<Subject, &'static str> {
@@ -35,7 +38,7 @@ const USAGE: &str = "expected a job such as `3`, a unit such as `3/17`, or a hos
 impl Why {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let subject = parse(&self.subject.join(" ")).map_err(Failure::bad_input)?;
-        let (session, _) = context.session().await?;
+        let session = self.grid.session(context).await?;
         let reply = session.jobs().why(v1::WhyRequest::from(subject)).await?.into_inner();
         context.terminal.line(&reply.sentence)
     }

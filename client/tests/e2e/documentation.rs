@@ -222,7 +222,7 @@ fn documented_commands_work() {
     let grant_role = "manyhands scientist NAME-OR-KEY --role operate --data grid";
     assert!(reader.run(grant_role).contains("operate"));
     assert!(reader.run("manyhands log --data grid").contains("granted the role `operate`"));
-    reader.run("manyhands invite --data grid --role worker");
+    reader.run("manyhands invite --data grid --uses 40 --expires never");
     let invites = reader.run("manyhands invites --data grid");
     reader.id = invites.lines().nth(1).unwrap().split(' ').next().unwrap().to_owned();
     reader.run("manyhands revoke invite ID --data grid");

@@ -22,6 +22,7 @@ mod failing_programs;
 mod handover;
 mod large_units;
 mod malicious_peer;
+mod operator;
 mod overwriting;
 mod personal_data;
 mod pilots;
