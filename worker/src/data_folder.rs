@@ -12,7 +12,7 @@
 //! slots/         one folder per slot; emptied at startup
 //! peers          the address book of peers
 //! control        the control socket (Windows uses a named pipe instead)
-//! diary, budget, wish, availability, credit, ahead
+//! diary, budget, wish, availability, credit, ahead, address
 //!                file names of statistics and the owner's last command; see `state_files`
 //! projects/KEY/  the key, spool, cache, peers and credit of each additional project
 //! page-token     the secret part of the web page's URL
@@ -29,6 +29,8 @@ use manyhands_proto::identity::PublicKey;
 use manyhands_proto::invite::Invite;
 
 use crate::os;
+
+const PROJECTS: &str = "projects";
 
 /// An open data folder, locked for this process until the value is dropped.
 #[derive(Debug)]
@@ -111,27 +113,8 @@ impl DataFolder {
         self.project_path(project).exists()
     }
 
-    /// All project folders, starting with the root.
-    pub(crate) fn project_folders(&self) -> io::Result<Vec<ProjectFolder>> {
-        let entries = match self.projects().read_dir() {
-            Ok(entries) => entries.collect::<io::Result<Vec<_>>>()?,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
-            Err(error) => return Err(error),
-        };
-        let projects =
-            entries.iter().filter(|it| it.file_name().to_str().is_some_and(is_project_folder));
-        let mut others: Vec<ProjectFolder> =
-            projects.map(|entry| ProjectFolder { root: entry.path() }).collect();
-        others.sort_by(|a, b| a.root.cmp(&b.root));
-        Ok([self.root_project()].into_iter().chain(others).collect())
-    }
-
     fn project_path(&self, project: &Invite) -> PathBuf {
-        self.projects().join(folder_name(project))
-    }
-
-    fn projects(&self) -> PathBuf {
-        self.root.join("projects")
+        self.root.join(PROJECTS).join(folder_name(project))
     }
 
     pub(crate) fn slots(&self) -> PathBuf {
@@ -184,6 +167,20 @@ impl ProjectFolder {
     pub(crate) fn peers(&self) -> PathBuf {
         self.root.join("peers")
     }
+}
+
+/// All project folders of the data folder `root`, starting with the root itself.
+pub(crate) fn project_folders(root: &Path) -> io::Result<Vec<ProjectFolder>> {
+    let entries = match root.join(PROJECTS).read_dir() {
+        Ok(entries) => entries.collect::<io::Result<Vec<_>>>()?,
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+        Err(error) => return Err(error),
+    };
+    let projects =
+        entries.iter().filter(|it| it.file_name().to_str().is_some_and(is_project_folder));
+    let mut others: Vec<PathBuf> = projects.map(std::fs::DirEntry::path).collect();
+    others.sort();
+    Ok([root.to_owned()].into_iter().chain(others).map(|root| ProjectFolder { root }).collect())
 }
 
 /// Identifies a coordinator by its key, regardless of its address. The result is stored on disk.

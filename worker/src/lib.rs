@@ -54,6 +54,7 @@ pub use self::page::{ConsentPage, PageAction, PageView, add_project, set_prefere
 pub use self::peers::{BlobView, PeerView, PeersView, UploadView};
 #[cfg(windows)]
 pub use self::probe::sessions::report_activity;
+pub use self::projects::joined_projects;
 pub use self::slots::{SlotError, SlotProgram};
 pub use self::spool::{DatabaseError, SpoolError, SpoolStopped};
 pub use self::startup::run;

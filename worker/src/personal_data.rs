@@ -12,12 +12,12 @@ pub use self::remote::{CoordinatorLookup, REQUEST_TIMEOUT, RemoteError};
 #[doc(hidden)]
 pub use self::{CoordinatorLookup as Way, REQUEST_TIMEOUT as ASK_MAX, RemoteError as AskError};
 use crate::consent::{Consents, Record};
-use crate::data_folder::{DataFolder, ProjectFolder, is_project_folder};
+use crate::data_folder::{DataFolder, ProjectFolder, is_project_folder, project_folders};
 use crate::error::WorkerError;
 use crate::spool::Spool;
 
 /// Every entry that a worker creates in its data folder, including temporary and SQLite files.
-const NAMES: [&str; 33] = [
+const NAMES: [&str; 35] = [
     "key",
     "copied-key",
     "consent.jsonl",
@@ -42,6 +42,8 @@ const NAMES: [&str; 33] = [
     "credit.new",
     "ahead",
     "ahead.new",
+    "address",
+    "address.new",
     "projects",
     "page-token",
     "settings.toml",
@@ -157,7 +159,7 @@ impl Folder {
             reports: 0,
             sizes: Vec::new(),
         };
-        let projects = self.data_folder.project_folders();
+        let projects = project_folders(root);
         for project in projects.map_err(|source| DataError::Io { path: root.to_owned(), source })? {
             export.add(project)?;
         }

@@ -3,6 +3,7 @@
 //! Each project has its own host key, so that projects cannot tell that they share a volunteer.
 //! Each also has its own cache, so that one project's blobs are never offered to another's workers.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use manyhands_net::link::Channel;
@@ -16,7 +17,7 @@ use tokio::task::JoinSet;
 use crate::agent::ProjectParts;
 use crate::cache::Cache;
 use crate::config::{Config, ProjectConfig};
-use crate::data_folder::{DataFolder, ProjectFolder, coordinator_name};
+use crate::data_folder::{DataFolder, ProjectFolder, coordinator_name, project_folders};
 use crate::error::WorkerError;
 use crate::link::{self, Dialer, Finder, LinkEvent};
 use crate::peers::{PeerOptions, Peers};
@@ -47,6 +48,13 @@ pub(crate) struct NetworkTasks {
     peers: Peers,
     cache: Cache,
     coordinator: watch::Receiver<Option<Channel>>,
+}
+
+/// The projects that a worker with this data folder has connected to, as invites without tokens.
+#[must_use]
+pub fn joined_projects(data_dir: &Path) -> Vec<Invite> {
+    let folders = project_folders(data_dir).unwrap_or_default();
+    folders.iter().filter_map(|it| StateFiles::new(it.root().to_owned()).read_address()).collect()
 }
 
 /// Opens the folders of all projects. Fails if one is unusable or belongs to another coordinator.

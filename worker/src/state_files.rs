@@ -13,6 +13,7 @@
 //! wish          pause | finish | snooze UNTIL_MS   the owner's last command
 //! credit        31000000                           in millionths
 //! ahead         60000                              milliseconds beyond the project's share
+//! address       manyhands://HOST:PORT/#KEY         the project's invite, without its token
 //! ```
 //!
 //! None of these files is essential: unreadable data is skipped, and write errors are only logged.
@@ -27,6 +28,8 @@ use manyhands_core::worker::energy::Energy;
 use manyhands_core::worker::governor::hours::Day;
 use manyhands_core::worker::governor::tally::{DayTally, Exchanged, Tally, Use};
 use manyhands_core::worker::governor::{ControlCommand, Spent};
+use manyhands_net::link::Endpoint;
+use manyhands_proto::invite::Invite;
 
 use crate::clock;
 
@@ -89,6 +92,22 @@ impl StateFiles {
 
     pub(crate) fn write_credit(&self, credit_micro: u64) {
         self.replace("credit", &format!("{credit_micro}\n"));
+    }
+
+    pub(crate) fn read_address(&self) -> Option<Invite> {
+        self.text("address").trim().parse().ok()
+    }
+
+    /// Omits the token: it may be shared with other machines, and an enrolled host needs none.
+    pub(crate) fn write_address(&self, invite: &Invite) {
+        let address = match invite.endpoint() {
+            Endpoint::Pinned { address, key } => Invite::new(address.clone(), *key, None),
+            Endpoint::Nearby(key) => Invite::nearby(*key, None),
+            Endpoint::Plain(address) => Invite::plain(*address),
+        };
+        if self.read_address().as_ref() != Some(&address) {
+            self.replace("address", &format!("{address}\n"));
+        }
     }
 
     /// How much CPU time the project had received beyond its fair share.

@@ -20,6 +20,7 @@ mod documentation;
 mod examples;
 mod failing_programs;
 mod handover;
+mod joining;
 mod large_units;
 mod malicious_peer;
 mod operator;

@@ -61,6 +61,8 @@ pub trait Grid: Send + Sync {
     fn is_intact(&self, output: &Output, verify: bool) -> bool;
     /// Whether a job is known to have damaged or missing outputs.
     fn has_lost_outputs(&self, job: JobId) -> bool;
+    /// The engine's clock, to which stored times refer. It ignores jumps of the system clock.
+    fn engine_time(&self) -> Timestamp;
     /// When the retention policy will delete a job.
     fn kept_until(&self, job: &Job) -> Option<Timestamp>;
     /// Parses an uploaded job file and stores the files that it refers to as blobs. Blocks.

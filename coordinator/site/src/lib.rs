@@ -31,6 +31,7 @@ mod language;
 mod layout;
 mod markdown;
 mod pages;
+mod public_invite;
 mod rate_limit;
 mod routes;
 mod server;

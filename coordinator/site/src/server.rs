@@ -23,7 +23,7 @@ use crate::sessions::SessionStore;
 use crate::state::SiteState;
 use crate::tabs::TabLimits;
 use crate::validity::report_expiry;
-use crate::{background, routes};
+use crate::{background, public_invite, routes};
 
 /// The maximum number of open connections. Idle visitors hold none.
 pub const CONNECTIONS_MAX: usize = 1_000;
@@ -154,6 +154,7 @@ impl Site {
             http_server::serve_behind(balancers, listener, router, CONNECTIONS_MAX, certificate),
             background::follow_ledger(&site),
             background::publish_changes(&site),
+            public_invite::monitor(&site),
             OptionFuture::from(self.acme.map(|acme| Box::pin(acme.run()))),
             OptionFuture::from(expiry)
         );

@@ -121,6 +121,10 @@ impl Grid for Adapter {
         self.shared.repairs.has_lost_outputs(job)
     }
 
+    fn engine_time(&self) -> Timestamp {
+        clock::engine::now()
+    }
+
     fn kept_until(&self, job: &Job) -> Option<Timestamp> {
         let config = &self.shared.config;
         config.keep.kept_until(job, config.keep_grace, clock::engine::now())

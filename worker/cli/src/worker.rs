@@ -10,10 +10,10 @@ use manyhands_console::signals::Signals;
 use manyhands_core::base::quantity;
 use manyhands_core::base::time::Span;
 use manyhands_proto::invite::Invite;
-use manyhands_worker::config::{Config, Mode, ProjectConfig, RawConfig, Slots};
+use manyhands_worker::config::{Config, Mode, ProjectConfig, RawConfig, RawProject, Slots};
 use manyhands_worker::consent::ConsentMethod;
 use manyhands_worker::control::Status;
-use manyhands_worker::{SlotProgram, Stop};
+use manyhands_worker::{SlotProgram, Stop, joined_projects};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
@@ -173,6 +173,9 @@ impl Worker {
             None => raw = read_folder_settings(&data)?,
         }
         raw.join(invites);
+        if raw.invites().is_empty() {
+            raw.project = joined_projects(&data).into_iter().map(RawProject::new).collect();
+        }
         raw.data_dir = Some(data);
         raw.slots = self.slots.or(raw.slots);
         raw.until_idle = self.until_idle.or(raw.until_idle);

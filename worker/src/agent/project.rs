@@ -263,6 +263,7 @@ impl Project {
             }
             LinkEvent::Attached(attached) => {
                 machine.pilot.on_connected();
+                self.state_files.write_address(&self.invite);
                 self.handle(Event::Connected((&attached.welcome).into()));
                 self.connection.attach(attached);
             }

@@ -6,11 +6,10 @@ use qrcode::QrCode;
 use qrcode::render::svg::Color;
 
 use crate::widgets::command;
-use crate::{Context, PageResult, layout};
+use crate::{Context, PageResult, layout, public_invite};
 
 pub(crate) async fn page(cx: &Context) -> PageResult {
-    let open_invite = cx.site.info.open_enrolment.then_some(&cx.site.info.invite);
-    let invite = cx.site.config.invite.as_ref().or(open_invite);
+    let invite = public_invite::usable(&cx.site).await?;
     let tips = [
         ("manyhands top", cx.t("shows what your computer is working on.")),
         ("manyhands worker site", cx.t("opens your personal page on this site.")),
