@@ -12,7 +12,7 @@
 //! slots/         one folder per slot; emptied at startup
 //! peers          the address book of peers
 //! control        the control socket (Windows uses a named pipe instead)
-//! diary, budget, wish, availability, credit, ahead, address
+//! diary, budget, wish, availability, credit, ahead, joined-address
 //!                file names of statistics and the owner's last command; see `state_files`
 //! projects/KEY/  the key, spool, cache, peers and credit of each additional project
 //! page-token     the secret part of the web page's URL

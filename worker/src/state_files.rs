@@ -13,7 +13,7 @@
 //! wish          pause | finish | snooze UNTIL_MS   the owner's last command
 //! credit        31000000                           in millionths
 //! ahead         60000                              milliseconds beyond the project's share
-//! address       manyhands://HOST:PORT/#KEY         the project's invite, without its token
+//! joined-address  manyhands://HOST:PORT/#KEY       the project's invite, without its token
 //! ```
 //!
 //! None of these files is essential: unreadable data is skipped, and write errors are only logged.
@@ -95,7 +95,7 @@ impl StateFiles {
     }
 
     pub(crate) fn read_address(&self) -> Option<Invite> {
-        self.text("address").trim().parse().ok()
+        self.text("joined-address").trim().parse().ok()
     }
 
     /// Omits the token: it may be shared with other machines, and an enrolled host needs none.
@@ -106,7 +106,7 @@ impl StateFiles {
             Endpoint::Plain(address) => Invite::plain(*address),
         };
         if self.read_address().as_ref() != Some(&address) {
-            self.replace("address", &format!("{address}\n"));
+            self.replace("joined-address", &format!("{address}\n"));
         }
     }
 

@@ -46,5 +46,5 @@ fn worker_continues_with_all_projects_without_their_invites() {
         assert_eq!(grid.hosts().as_array().unwrap().len(), 1);
     }
     let (address, _token) = first.rsplit_once('.').unwrap();
-    assert_eq!(fs::read_to_string(grids[0].path("ada/address")).unwrap().trim(), address);
+    assert_eq!(fs::read_to_string(grids[0].path("ada/joined-address")).unwrap().trim(), address);
 }
