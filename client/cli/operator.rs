@@ -26,7 +26,7 @@ const ADDRESS_FILE: &str = "address";
 const LOCK_FILE: &str = "lock";
 
 /// The option that selects the coordinator for an administrative command.
-#[derive(Debug, Default, Args)]
+#[derive(Debug, Default, PartialEq, Eq, Args)]
 pub(crate) struct GridArgs {
     /// The data folder of a coordinator on this machine [default: the coordinator that you joined]
     #[arg(long, value_name = "DIR")]

@@ -66,8 +66,7 @@ impl Progress {
         // A workflow grows when results decide the units of a stage.
         self.bar.set_length(units.total);
         self.bar.set_position(units_ended(&units));
-        self.bar
-            .set_message(job.left_ms.map_or_else(String::new, |it| format!("{} left", Span(it))));
+        self.bar.set_message(time_left(job).map_or_else(String::new, |it| format!("{it} left")));
         self.status.set_message(render(&self.status_line(job, &units)));
         while self.stages.len() < job.stages.len() {
             self.stages.push(self.add_line());
@@ -175,11 +174,19 @@ pub(crate) fn describe_stage(stage: &v1::Job) -> String {
 
 /// The reason why the job is waiting, or else its estimated remaining time.
 pub(crate) fn describe_forecast(job: &v1::Job) -> Option<String> {
-    match (job.waits_for.as_str(), job.left_ms) {
-        ("", None) => None,
-        ("", Some(left_ms)) => Some(format!("about {} left", Span(left_ms))),
-        (reason, _) => Some(plain(reason)),
+    match job.waits_for.as_str() {
+        "" => time_left(job).map(|it| format!("about {it} left")),
+        reason => Some(plain(reason)),
     }
+}
+
+/// The estimated remaining time, followed by its range if it is uncertain.
+fn time_left(job: &v1::Job) -> Option<String> {
+    let likely = Span(job.left_ms?);
+    Some(match job.left_min_ms.zip(job.left_max_ms) {
+        Some((min, max)) => format!("{likely} ({} to {})", Span(min), Span(max)),
+        None => likely.to_string(),
+    })
 }
 
 /// The number of units that have a result, have failed, or were cancelled or skipped.

@@ -37,6 +37,7 @@ mod outputs;
 mod path_scope;
 mod policy;
 mod program_cache;
+mod public;
 mod raw;
 mod resolve;
 mod sandbox_profile;

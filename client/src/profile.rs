@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use manyhands_core::peer::SignedCoordinators;
-use manyhands_net::link::Endpoint;
 use manyhands_os::{advice, disk};
 use manyhands_proto::document::coordinators::{read_file, write_file};
 use manyhands_proto::identity::{Identity, KeyFileError};
@@ -99,7 +98,7 @@ impl Profile {
     pub fn save_coordinator(&self, invite: &Invite) -> Result<(), ProfileError> {
         self.create_dir()?;
         let path = self.dir.join(COORDINATOR_FILE);
-        let text = format!("{}\n", without_token(invite));
+        let text = format!("{}\n", invite.with_token(None));
         disk::replace(&path, text.as_bytes()).map_err(|error| ProfileError::Io { path, error })
     }
 
@@ -137,14 +136,6 @@ impl Profile {
     fn create_dir(&self) -> Result<(), ProfileError> {
         let io = |error| ProfileError::Io { path: self.dir.clone(), error };
         fs::create_dir_all(&self.dir).map_err(io)
-    }
-}
-
-fn without_token(invite: &Invite) -> Invite {
-    match invite.endpoint() {
-        Endpoint::Pinned { address, key } => Invite::new(address.clone(), *key, None),
-        Endpoint::Nearby(key) => Invite::nearby(*key, None), // found on the LAN
-        Endpoint::Plain(address) => Invite::plain(*address),
     }
 }
 

@@ -3,6 +3,7 @@
 use manyhands_net::link::{self, Endpoint, LinkError};
 use manyhands_proto::document::coordinators::COORDINATORS_BYTES_MAX;
 use manyhands_proto::identity::Identity;
+use manyhands_proto::v1::DescribeRequest;
 use manyhands_proto::v1::admin_client::AdminClient;
 use manyhands_proto::v1::blobs_client::BlobsClient;
 use manyhands_proto::v1::jobs_client::JobsClient;
@@ -52,6 +53,20 @@ impl Session {
     /// If the coordinator has no website.
     pub async fn login(&self) -> Result<String, tonic::Status> {
         manyhands_proto::site::login(self.channel.clone()).await
+    }
+
+    /// Sets what is public about one of the caller's jobs. See
+    /// [`WorkflowFile::public`](crate::job_file::WorkflowFile::public).
+    ///
+    /// # Errors
+    /// If the job is another scientist's, or the coordinator is too old.
+    pub async fn describe(
+        &self,
+        job: u64,
+        mut public: DescribeRequest,
+    ) -> Result<(), tonic::Status> {
+        public.showcase.get_or_insert_default().job = job;
+        manyhands_proto::site::describe(self.channel.clone(), public).await
     }
 
     /// The service for uploading and downloading blobs.

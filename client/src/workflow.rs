@@ -121,6 +121,10 @@ pub fn total(job: &v1::Job) -> v1::Job {
     let cancelled = stages(job).find(|it| it.state() == v1::JobState::Cancelled);
     // Later stages wait for the first open one, so its state represents the workflow.
     let first = open().next().or(cancelled).unwrap_or(job);
+    // Stages that all have an estimate are running concurrently.
+    let longest = |left: fn(&v1::Job) -> Option<u64>| {
+        open().map(left).collect::<Option<Vec<_>>>()?.into_iter().max()
+    };
     let last_end_ms = stages(job).map(|it| it.ended_at_ms).max().flatten();
     v1::Job {
         name: name(job).to_owned(),
@@ -128,7 +132,9 @@ pub fn total(job: &v1::Job) -> v1::Job {
         units: Some(units),
         ended_at_ms: last_end_ms.filter(|_| open().next().is_none()),
         replicas_leased: stages(job).map(|it| it.replicas_leased).sum(),
-        left_ms: first.left_ms.filter(|_| open().count() == 1),
+        left_ms: longest(|it| it.left_ms),
+        left_min_ms: longest(|it| it.left_min_ms),
+        left_max_ms: longest(|it| it.left_max_ms),
         waits_for: first.waits_for.clone(),
         warnings: stages(job).flat_map(|it| it.warnings.clone()).collect(),
         stages: stages(job).map(|it| v1::Job { stages: Vec::new(), ..it.clone() }).collect(),

@@ -60,6 +60,8 @@ pub struct Config {
     pub suspension: Suspension,
     /// The website, if it is enabled.
     pub site: Option<SiteConfig>,
+    /// The project's name as volunteers see it: `site.name`, which applies even without a website.
+    pub name: Option<String>,
     /// How long ended jobs are retained.
     pub keep: Retention,
     /// How long unfetched results are retained after the deletion warning.
@@ -310,6 +312,7 @@ fn apply_defaults(raw: RawConfig) -> Config {
             rest: span(suspension.rest, 86_400),
             rest_max: span(suspension.rest_max, 365 * 86_400),
         },
+        name: site.name().map(str::to_owned),
         site: site.resolve(),
         keep: Retention {
             span: keep.jobs.map(|span| to_span(span.0)),

@@ -23,7 +23,7 @@ use manyhands_core::query::{Answer, Query};
 use manyhands_core::store::StoreError;
 use manyhands_proto::convert::{MANIFEST_BYTES_MAX, decode_manifest};
 use manyhands_proto::identity::Identity;
-use manyhands_site::{Community, SessionStore};
+use manyhands_site::{Community, RemoteControl, SessionStore};
 use manyhands_store::SqlStore;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
@@ -67,9 +67,9 @@ pub(crate) struct Shared {
     pub(crate) peers: Peers,
     /// `None` if blobs are not shared between peers.
     pub(crate) origin: Option<Origin>,
-    /// `None` if this grid has never had a site.
-    pub(crate) community: Option<Community>,
+    pub(crate) community: Community,
     pub(crate) sessions: SessionStore,
+    pub(crate) remote: RemoteControl,
     pub(crate) notices: NoticeFeed,
     /// Wakes the task that copies reused results.
     pub(crate) reuse_started: Notify,

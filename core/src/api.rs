@@ -8,6 +8,7 @@ pub mod audit_log;
 pub mod command;
 pub mod effect;
 #[doc(hidden)]
+mod linking;
 pub mod offers;
 pub mod poll_backoff;
 pub mod refusal;

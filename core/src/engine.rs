@@ -22,9 +22,9 @@ use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;
 
 use self::commands::{
-    adjust, administer, admit, allot, appoint, assimilate, cancel, claim, copy, define, delete,
-    discard, disconnect, enrol, expand, expire, expiry, extend, forecast, forget, index, invite,
-    pardon, pause, recover, renew, repair, report, request, retry, revoke, submit,
+    adjust, administer, admit, allot, appoint, assimilate, cancel, claim, code, copy, define,
+    delete, discard, disconnect, enrol, expand, expire, expiry, extend, forecast, forget, index,
+    invite, merge, pardon, pause, recover, renew, repair, report, request, retry, revoke, submit,
 };
 use self::state::context::{Context, Decision};
 use self::state::effects::Effects;
@@ -220,6 +220,8 @@ fn decide(
         Command::Repair(units) => repair::decide(repair::load(store, &units)?, cx),
         Command::Pardon(pardon) => pardon::decide(pardon::load(store, &pardon)?, pardon, cx),
         Command::Forget(forget) => forget::decide(forget::load(store, forget)?, forget, cx),
+        Command::SetCode(set) => code::decide(code::load(store, &set)?, &set, cx),
+        Command::Merge(merge) => merge::decide(merge::load(store, &merge)?, &merge, cx),
         Command::Allot(allot) => allot::decide(allot::load(store, &allot)?, &allot, cx),
         Command::Appoint(appoint) => appoint::decide(store.account(&appoint.scientist)?, appoint),
         Command::Pause(is_paused) => pause::decide(store, is_paused, cx)?,

@@ -5,6 +5,7 @@ pub mod availability;
 pub mod browser;
 pub mod errors;
 pub mod lease;
+pub mod linked;
 pub mod volunteer;
 
 use std::sync::Arc;
@@ -16,6 +17,7 @@ use crate::base::time::{Span, Timestamp};
 use crate::credit::MicroCredits;
 use crate::host::errors::{Backoff, HostErrors};
 use crate::host::lease::Lease;
+use crate::host::linked::LinkedAccount;
 use crate::job::requirement::Capabilities;
 
 /// A host is considered offline after this long without contact, or after two lease periods if
@@ -32,8 +34,10 @@ pub struct Host {
     pub id: HostId,
     /// The host's public key.
     pub key: Key,
-    /// The host's owner.
+    /// The volunteer that the host enrolled under. It never changes: see [`owner`](Self::owner).
     pub volunteer: VolunteerId,
+    /// Set once its owner has created a code or merged accounts.
+    pub linked: Option<Box<LinkedAccount>>,
     /// The public address block of the last contact; `None` on private networks.
     pub block: Option<AddressBlock>,
     /// The host's chosen name, which is its only public attribute.
@@ -138,10 +142,13 @@ impl Host {
         self.reopening = Some(Box::new(Reopening { since: now, from: JobId(0).unit(0) }));
     }
 
-    /// Whether it may get work: it is neither suspended, nor revoked, nor forgotten.
+    /// Whether it may get work: it is not suspended, revoked or forgotten, nor its account banned.
     #[must_use]
     pub fn is_active(&self) -> bool {
-        !self.is_suspended() && self.revoked.is_none() && !self.is_forgotten()
+        !self.is_suspended()
+            && self.revoked.is_none()
+            && !self.is_forgotten()
+            && self.banned_sibling().is_none()
     }
 
     /// Whether the host was seen recently enough that it is likely to respond to an assignment.

@@ -218,7 +218,7 @@ pub trait Store {
     fn host_by_key(&self, key: &Key) -> Result<Option<Host>, StoreError>;
     /// Lists all hosts.
     fn hosts(&self, after: Option<HostId>, limit: usize) -> Result<Vec<Host>, StoreError>;
-    /// Lists a volunteer's hosts, except [forgotten](Host::forgotten_at) ones.
+    /// Lists the hosts with this [owner](Host::owner), except [forgotten](Host::forgotten_at) ones.
     fn hosts_of(&self, volunteer: VolunteerId, limit: usize) -> Result<Vec<HostId>, StoreError>;
     /// Lists the hosts whose [next deadline](Host::next_deadline_at) has passed, earliest first.
     fn hosts_due(&self, now: Timestamp, limit: usize) -> Result<Vec<Host>, StoreError>;
@@ -249,6 +249,9 @@ pub trait Store {
     fn volunteer(&self, id: VolunteerId) -> Result<Option<Volunteer>, StoreError>;
     /// Returns the volunteer with this name.
     fn volunteer_by_name(&self, name: &str) -> Result<Option<Volunteer>, StoreError>;
+    /// Returns the volunteer who [has this code](Volunteer::has_code). Indexed.
+    fn volunteer_by_code(&self, code: &Digest) -> Result<Option<Volunteer>, StoreError>;
+
     /// Returns the invite whose secret has this digest.
     fn invite(&self, token: &Digest) -> Result<Option<Invite>, StoreError>;
     /// Lists invites, ordered by token digest, including expired and exhausted ones.

@@ -65,6 +65,13 @@ impl Invite {
     pub fn token(&self) -> Option<&Token> {
         self.token.as_ref()
     }
+
+    /// An invite to the same coordinator with another token. A plain endpoint cannot have one.
+    #[must_use]
+    pub fn with_token(&self, token: Option<Token>) -> Self {
+        let token = token.filter(|_| !matches!(self.endpoint, Endpoint::Plain(_)));
+        Self { endpoint: self.endpoint.clone(), token }
+    }
 }
 
 /// The secret part of an invite: 1 to 128 letters, digits, `-` and `_`. Hidden in `Debug`.

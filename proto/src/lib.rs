@@ -42,6 +42,7 @@ pub mod private;
 #[cfg(feature = "grpc")]
 pub mod pushback;
 mod released_traits;
+pub mod showcase;
 #[cfg(feature = "grpc")]
 pub mod site;
 pub mod statement;

@@ -1,14 +1,16 @@
-//! Requests and validates a login link for the coordinator's web site.
+//! Calls the `Site` service, and validates its replies.
 
+use bytes::Bytes;
 use tonic::Status;
 use tonic::service::interceptor::{InterceptedService, Interceptor};
 use tonic::transport::Channel;
 
-use crate::v1;
 use crate::v1::site_client::SiteClient;
+use crate::{showcase, v1};
 
-/// Maximum size of the reply.
+/// The maximum sizes of a login reply, and of a description of the project.
 const REPLY_BYTES_MAX: usize = 1_024;
+const ABOUT_BYTES_MAX: usize = 128 << 10;
 
 /// Requests a link that signs a browser in with this channel's key. The link is safe to open.
 ///
@@ -21,6 +23,44 @@ pub async fn login<I: Interceptor>(
     let link = site.login(v1::LoginRequest {}).await?.into_inner().link;
     let invalid = || Status::internal("the coordinator returned an invalid login link");
     is_link(&link).then_some(link).ok_or_else(invalid)
+}
+
+/// Asks for the project's name, and for the public descriptions of these jobs or of some open ones.
+///
+/// # Errors
+/// If the call fails, as it does with a coordinator of an earlier release.
+pub async fn about<I: Interceptor>(
+    channel: InterceptedService<Channel, I>,
+    jobs: Vec<u64>,
+) -> Result<v1::AboutReply, Status> {
+    let mut site = SiteClient::new(channel).max_decoding_message_size(ABOUT_BYTES_MAX);
+    Ok(showcase::sanitise(site.about(v1::AboutRequest { jobs }).await?.get_ref()))
+}
+
+/// Downloads a job's public picture. Returns it with its media type.
+///
+/// # Errors
+/// If the job has none, or the coordinator returns another kind of file.
+pub async fn picture<I: Interceptor>(
+    channel: InterceptedService<Channel, I>,
+    job: u64,
+) -> Result<(&'static str, Bytes), Status> {
+    let bytes_max = showcase::PICTURE_BYTES_MAX + REPLY_BYTES_MAX;
+    let mut site = SiteClient::new(channel).max_decoding_message_size(bytes_max);
+    let picture = site.picture(v1::PictureRequest { job }).await?.into_inner().picture;
+    let media_type = showcase::picture_type(&picture);
+    Ok((media_type.map_err(|error| Status::internal(error.to_string()))?, picture))
+}
+
+/// Sets what is public about one of the caller's jobs.
+///
+/// # Errors
+/// If the description is invalid, or the job is another scientist's.
+pub async fn describe<I: Interceptor>(
+    channel: InterceptedService<Channel, I>,
+    request: v1::DescribeRequest,
+) -> Result<(), Status> {
+    SiteClient::new(channel).describe(request).await.map(drop)
 }
 
 /// Whether `text` is an HTTP or HTTPS URL without shell metacharacters or terminal escapes.

@@ -20,9 +20,12 @@
 #ifndef MANYHANDS_H
 #define MANYHANDS_H
 
+#include <errno.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 /* Return values of a step. Positive numbers are exit codes. */
 enum { MANYHANDS_MORE = 0, MANYHANDS_DONE = -1 };
@@ -38,6 +41,24 @@ void manyhands_progress_parts(int32_t parts_per_million);
 static inline void manyhands_progress(uint64_t done, uint64_t total) {
     double part = total == 0 || done >= total ? 1.0 : (double)done / (double)total;
     manyhands_progress_parts((int32_t)(part * 1000000.0));
+}
+
+/* Offers the volunteer a picture of the program's state, of at most 256 by 256 pixels: the rows
+ * from the top, with red, green and blue for each pixel. It is not part of the result. */
+static inline void manyhands_preview(uint16_t width, uint16_t height, const uint8_t *pixels) {
+    if (width > 256 || height > 256) return;
+    int saved_errno = errno;
+    uint16_t size[2] = {width, height};
+    size_t count = (size_t)3 * width * height;
+    uint8_t *bytes = (uint8_t *)malloc(sizeof size + count);
+    if (bytes != NULL) {
+        memcpy(bytes, size, sizeof size);
+        memcpy(bytes + sizeof size, pixels, count);
+        /* This descriptor is never open. The worker keeps the picture, and fails the call. */
+        (void)write(0x4d485056, bytes, sizeof size + count);
+        free(bytes);
+    }
+    errno = saved_errno;
 }
 
 /* A reactor has no main, so it reads its parameters directly with these WASI calls. */

@@ -194,25 +194,44 @@ impl Consents {
         is_selected: impl Fn(&str) -> bool,
         make_withdrawal: impl Fn(&Record) -> Record,
     ) -> Result<Vec<String>, ConsentError> {
-        let mut last: Vec<&Record> = Vec::new();
-        for record in &self.records {
-            last.retain(|earlier| earlier.project != record.project);
-            last.push(record);
-        }
-        let active = last
+        let is_active = |record: &Record| is_selected(&record.project);
+        let _lock = self
+            .active()
             .into_iter()
-            .filter(|record| record.event == Event::Given && is_selected(&record.project));
-        let withdrawals: Vec<Record> = active.map(make_withdrawal).collect();
-        if withdrawals.is_empty() {
-            return Ok(Vec::new());
-        }
-        let _lock = DataFolder::open(&self.root)?;
+            .any(is_active)
+            .then(|| DataFolder::open(&self.root))
+            .transpose()?;
+        self.withdraw_unlocked(is_selected, make_withdrawal)
+    }
+
+    /// Like [`withdraw`](Self::withdraw), but a worker may be running. The caller must stop it.
+    ///
+    /// # Errors
+    /// [`ConsentError::Io`].
+    pub fn withdraw_unlocked(
+        &mut self,
+        is_selected: impl Fn(&str) -> bool,
+        make_withdrawal: impl Fn(&Record) -> Record,
+    ) -> Result<Vec<String>, ConsentError> {
+        let selected = self.active().into_iter().filter(|record| is_selected(&record.project));
+        let withdrawals: Vec<Record> = selected.map(make_withdrawal).collect();
         let mut projects = Vec::new();
         for record in withdrawals {
             projects.push(record.project.clone());
             self.append(record)?;
         }
         Ok(projects)
+    }
+
+    /// The latest record of each project whose consent is not withdrawn.
+    fn active(&self) -> Vec<&Record> {
+        let mut last: Vec<&Record> = Vec::new();
+        for record in &self.records {
+            last.retain(|earlier| earlier.project != record.project);
+            last.push(record);
+        }
+        last.retain(|record| record.event == Event::Given);
+        last
     }
 }
 

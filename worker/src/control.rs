@@ -9,16 +9,26 @@ mod request;
 pub mod snapshot;
 mod socket;
 
+use std::path::Path;
+
+use crate::state_files::{RemoteState, StateFiles};
 use manyhands_core::base::id::ReplicaId;
 use manyhands_core::worker::governor::reason::Reason;
 #[doc(hidden)]
 pub use {GovernorStatus as Governed, SnapshotStream as Watched, socket::call as ask};
 
-pub(crate) use self::handle::{AgentCall, AgentHandle, AgentRequest, Snapshots};
+pub(crate) use self::handle::{AgentCall, AgentHandle, AgentRequest, Media, Snapshots};
 pub use self::request::{DAYS_MAX, Request, RequestError, SNOOZE_MAX};
 pub use self::snapshot::Snapshot;
 pub(crate) use self::socket::Socket;
 pub use self::socket::{ControlError, SnapshotStream, call, watch};
+
+/// Allows or forbids remote control for the worker that next starts in this data folder. A running
+/// worker needs [`Request::Remote`] instead.
+pub fn allow_remote(folder: &Path, is_allowed: bool) {
+    let state = if is_allowed { RemoteState::On } else { RemoteState::Off };
+    StateFiles::new(folder.to_owned()).write_remote(state);
+}
 
 /// A worker's current state, as published to the process that runs it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

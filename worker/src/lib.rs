@@ -22,6 +22,7 @@ pub mod control;
 mod data_folder;
 pub mod doctor;
 mod error;
+mod introduction;
 pub mod isolation;
 mod link;
 mod os;
@@ -47,6 +48,7 @@ pub use self::compat::{HomeError, kept, prefer};
 pub use self::config::Config;
 pub use self::data_folder::DataFolderError;
 pub use self::error::WorkerError;
+pub use self::introduction::Introduction;
 #[doc(hidden)]
 pub use self::isolation as wall;
 pub use self::link::SessionError;

@@ -17,7 +17,7 @@ use crate::error::WorkerError;
 use crate::spool::Spool;
 
 /// Every entry that a worker creates in its data folder, including temporary and SQLite files.
-const NAMES: [&str; 35] = [
+const NAMES: [&str; 37] = [
     "key",
     "copied-key",
     "consent.jsonl",
@@ -38,6 +38,8 @@ const NAMES: [&str; 35] = [
     "budget.new",
     "wish",
     "wish.new",
+    "remote",
+    "remote.new",
     "credit",
     "credit.new",
     "ahead",
@@ -122,6 +124,11 @@ impl Folder {
     /// [`DataError`], which contains [`Busy`](crate::DataFolderError::Busy) while a worker uses the
     /// folder.
     pub fn open(root: &Path) -> Result<Self, DataError> {
+        Self::check(root)?;
+        Ok(Self { data_folder: DataFolder::open(root).map_err(WorkerError::from)? })
+    }
+
+    fn check(root: &Path) -> Result<(), DataError> {
         let mut has_worker_files = false;
         for name in ["key", "consent.jsonl"] {
             match root.join(name).metadata() {
@@ -143,7 +150,7 @@ impl Folder {
         if !has_worker_files || is_foreign() {
             return Err(DataError::Nothing(root.to_owned())); // no worker data
         }
-        Ok(Self { data_folder: DataFolder::open(root).map_err(WorkerError::from)? })
+        Ok(())
     }
 
     /// Summarises the folder's contents.
@@ -151,7 +158,19 @@ impl Folder {
     /// # Errors
     /// [`DataError`] if part of the folder is unreadable.
     pub fn list(&self) -> Result<DataExport, DataError> {
-        let root = self.data_folder.root();
+        Self::summarise(self.data_folder.root())
+    }
+
+    /// Like [`list`](Self::list), without the lock, so that a worker may be running.
+    ///
+    /// # Errors
+    /// [`DataError`] if this is not a worker's folder, or part of it is unreadable.
+    pub fn peek(root: &Path) -> Result<DataExport, DataError> {
+        Self::check(root)?;
+        Self::summarise(root)
+    }
+
+    fn summarise(root: &Path) -> Result<DataExport, DataError> {
         let mut export = DataExport {
             hosts: Vec::new(),
             consents: Consents::read(root)?.records().to_vec(),
@@ -244,7 +263,12 @@ fn size(path: &Path) -> io::Result<u64> {
     if !metadata.is_dir() {
         return Ok(metadata.len());
     }
-    fs::read_dir(path)?.map(|entry| size(&entry?.path())).sum()
+    // A running worker may remove an entry meanwhile.
+    let entry_size = |entry: io::Result<fs::DirEntry>| match size(&entry?.path()) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(0),
+        result => result,
+    };
+    fs::read_dir(path)?.map(entry_size).sum()
 }
 
 #[cfg(test)]

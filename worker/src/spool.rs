@@ -59,14 +59,12 @@ impl Spool {
         Ok((Self { changes, appended: 0, durable, writer }, restored))
     }
 
-    /// Reads the database at `path` if it exists, without creating one.
+    /// Reads the database at `path` if it exists, without changing it. A worker may be running.
     pub(crate) fn peek(path: &Path) -> Result<Option<Restored>, SpoolError> {
         if !path.exists() {
             return Ok(None);
         }
-        let (spool, restored) = Self::open(path)?;
-        spool.close()?;
-        Ok(Some(restored))
+        Ok(Some(database::Database::copy_in_memory(path)?.restore()?))
     }
 
     /// Queues `change` and returns its sequence number. Waits while the queue is full.

@@ -13,6 +13,7 @@
 //! wish          pause | finish | snooze UNTIL_MS   the owner's last command
 //! credit        31000000                           in millionths
 //! ahead         60000                              milliseconds beyond the project's share
+//! remote        on | paused                        remote control is allowed, or has paused it
 //! joined-address  manyhands://HOST:PORT/#KEY       the project's invite, without its token
 //! ```
 //!
@@ -28,7 +29,6 @@ use manyhands_core::worker::energy::Energy;
 use manyhands_core::worker::governor::hours::Day;
 use manyhands_core::worker::governor::tally::{DayTally, Exchanged, Tally, Use};
 use manyhands_core::worker::governor::{ControlCommand, Spent};
-use manyhands_net::link::Endpoint;
 use manyhands_proto::invite::Invite;
 
 use crate::clock;
@@ -47,7 +47,7 @@ const SENT: &str = "given";
 const RECEIVED: &str = "taken";
 
 /// Reads and writes the state files in one folder.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct StateFiles {
     folder: PathBuf,
 }
@@ -86,6 +86,23 @@ impl StateFiles {
         self.replace("wish", &text);
     }
 
+    pub(crate) fn read_remote(&self) -> RemoteState {
+        match self.text("remote").trim() {
+            "paused" if self.read_command() == ControlCommand::Pause => RemoteState::Paused,
+            "on" | "paused" => RemoteState::On,
+            _ => RemoteState::Off,
+        }
+    }
+
+    pub(crate) fn write_remote(&self, state: RemoteState) {
+        let text = match state {
+            RemoteState::Off => "",
+            RemoteState::On => "on\n",
+            RemoteState::Paused => "paused\n",
+        };
+        self.replace("remote", text);
+    }
+
     pub(crate) fn read_credit(&self) -> Option<u64> {
         self.text("credit").trim().parse().ok()
     }
@@ -100,11 +117,7 @@ impl StateFiles {
 
     /// Omits the token: it may be shared with other machines, and an enrolled host needs none.
     pub(crate) fn write_address(&self, invite: &Invite) {
-        let address = match invite.endpoint() {
-            Endpoint::Pinned { address, key } => Invite::new(address.clone(), *key, None),
-            Endpoint::Nearby(key) => Invite::nearby(*key, None),
-            Endpoint::Plain(address) => Invite::plain(*address),
-        };
+        let address = invite.with_token(None);
         if self.read_address().as_ref() != Some(&address) {
             self.replace("joined-address", &format!("{address}\n"));
         }
@@ -148,6 +161,15 @@ impl StateFiles {
             tracing::warn!(%error, path = %path.display(), "cannot save worker state to disk");
         }
     }
+}
+
+/// Whether the owner allows remote control.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RemoteState {
+    Off,
+    On,
+    /// It is allowed, and has caused the current pause.
+    Paused,
 }
 
 fn parse_command(text: &str, now: Timestamp) -> ControlCommand {

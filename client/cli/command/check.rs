@@ -123,7 +123,7 @@ struct Target {
 impl Check {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let native = self.native.as_deref().map(NativeProgram::find).transpose()?;
-        let Loaded { workflow, sources, options } =
+        let Loaded { workflow, sources, options, .. } =
             submit::read_workflow(context, self.job_file.clone(), None).await?;
         let checked = self.stages(&workflow)?;
         let session = if sources.is_empty() { None } else { Some(context.session().await?.0) };

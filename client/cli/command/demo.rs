@@ -3,14 +3,14 @@
 use std::time::Instant;
 
 use clap::Args;
-use manyhands::{fetch, receipt};
+use manyhands::{fetch, receipt, submission};
 use manyhands_console::failure::Failure;
 use manyhands_console::signals::Signals;
 use manyhands_console::terminal::Style;
 use manyhands_core::job::private::JobSecret;
 use manyhands_proto::v1;
 
-use super::submit::{self, Submitted};
+use super::submit::{self, Loaded, Submitted};
 use crate::context::Context;
 use crate::demo::{DemoDisplay, Grid, Summary, Workspace, site};
 use crate::failure;
@@ -29,7 +29,7 @@ const MODULE: (&str, &[u8]) =
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands demo")]
 pub(crate) struct Demo {
-    /// Afterwards, keep the grid and its website running, so that you can volunteer in a browser
+    /// Afterwards, keep the grid and its website running, so that you can volunteer
     #[arg(long)]
     site: bool,
 }
@@ -41,7 +41,7 @@ impl Demo {
         let terminal = context.terminal;
         terminal.line(&Style::Strong.paint("many hands make light work", terminal))?;
         if self.site {
-            terminal.line("  the website's address will appear after the first job")?;
+            terminal.line("  the website's address will appear after the first two jobs")?;
         }
         let mut grid = Grid::start(&workspace, self.site).await?;
         // On every path, stop the processes before their folder is deleted.
@@ -89,25 +89,30 @@ async fn run_job(context: &Context, workspace: &Workspace, grid: &mut Grid) -> R
     Summary { manifest, results, hosts, receipt, elapsed }.print(terminal)
 }
 
-/// Submits jobs one after another. Each needs a browser's vote to finish.
+/// Submits folding jobs one after another. All but the first need a visitor's vote to finish.
 async fn serve_site(context: &Context, workspace: &Workspace, grid: &Grid) -> Result<(), Failure> {
     let terminal = context.terminal;
     let (scientist, identity) = grid.scientist().await?;
+    site::write_inputs(workspace)?;
     for round in 0..u32::from(u16::MAX) {
         let path = workspace.write("job.toml", site::job_file(round).as_bytes())?;
-        let job_file = submit::read(path, JobSecret([0; 32])).await?;
-        let Submitted { job, name, .. } = submit::submit(&scientist, &identity, job_file).await?;
-        if round == 0 {
+        let Loaded { workflow, options, public, .. } =
+            submit::read_workflow(context, path, None).await?;
+        let submitting = submission::submit_workflow(&scientist, &identity, &workflow, &options);
+        let job = Box::pin(submitting).await.map_err(failure::submit)?.0.job;
+        scientist.describe(job, public.unwrap_or_default()).await?;
+        if round == 1 {
             let address = Style::Strong.paint(&site::address(workspace)?, terminal);
             terminal
                 .line("  the next job needs three volunteers, but only two honest ones are left")?;
             terminal.line(&format!(
-                "  to be the third volunteer, open {address} in a browser; Ctrl-C stops the grid"
+                "  to join in a tab or with a worker, open {address}; Ctrl-C stops the grid"
             ))?;
         }
         let mut states = scientist.jobs().watch(v1::GetJobRequest { job }).await?.into_inner();
         while states.message().await?.is_some_and(|job| !has_ended(&job)) {}
-        terminal.line(&format!("  job {job}: {name} has ended"))?;
+        let name = workflow.name;
+        terminal.line(&format!("  job {job}: {name} has ended; its results are on the website"))?;
     }
     Ok(())
 }

@@ -67,13 +67,14 @@ pub(super) struct Loaded {
     /// By their number in the file.
     pub(super) sources: BTreeMap<u64, SourceJob>,
     pub(super) options: Options,
+    pub(super) public: Option<v1::DescribeRequest>,
 }
 
 impl Submit {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         // If the user has not joined, report errors in the file first; `session` fails below.
         let secret = context.job_secret().unwrap_or(JobSecret([0; 32]));
-        let Loaded { workflow, mut options, .. } =
+        let Loaded { workflow, mut options, public, .. } =
             read_workflow(context, self.job_file.clone(), Some(secret)).await?;
         let (session, identity) = context.session().await?;
         check_sources(context, &session, &options.sources).await?;
@@ -89,6 +90,9 @@ impl Submit {
             dry_run::print(context, &session, &workflow, (&reply, &previous), self.json).await?;
             self.print_running(context, &reply.running);
             return Ok(());
+        }
+        if let Some(public) = public {
+            describe(context, &session, reply.job, public).await;
         }
         let state = reuse::wait_until_copied(&session, reply.job).await?;
         let submitted = SubmittedWorkflow::new(&workflow, (&reply, &uploads), &state, &options);
@@ -191,7 +195,7 @@ pub(super) async fn read_workflow(
         .map_err(failure::fetch)?;
     }
     options.optional = file.optional_outputs();
-    let secret = secret.unwrap_or(JobSecret([0; 32]));
+    let (secret, public) = (secret.unwrap_or(JobSecret([0; 32])), file.public().cloned());
     let describe =
         move || file.describe(secret, &FileCache::new(None), &sources).map(|it| (it, sources));
     let result = tokio::task::spawn_blocking(describe).await;
@@ -202,7 +206,17 @@ pub(super) async fn read_workflow(
     for warning in workflow.stages.iter().flat_map(|stage| &stage.job.doubts) {
         context.terminal.note(&plain(warning));
     }
-    Ok(Loaded { workflow, sources, options })
+    Ok(Loaded { workflow, sources, options, public })
+}
+
+/// The job is already submitted, so a failure is only a warning.
+async fn describe(context: &Context, session: &Session, job: u64, public: v1::DescribeRequest) {
+    let Err(status) = session.describe(job, public).await else { return };
+    let cause = match status.code() {
+        tonic::Code::Unimplemented => "the coordinator is too old".to_owned(),
+        _ => format!("{}; submit the file again to retry", plain(status.message())),
+    };
+    context.terminal.note(&format!("warning: [public] was not applied: {cause}"));
 }
 
 /// The digest under which the job with this manifest and `digest` was submitted. For an expansion,

@@ -38,6 +38,10 @@ const USAGE: &str = "expected a job such as `3`, a unit such as `3/17`, or a hos
 impl Why {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let subject = parse(&self.subject.join(" ")).map_err(Failure::bad_input)?;
+        if matches!(subject, Subject::Host(_)) && self.grid == GridArgs::default() {
+            let hint = "as a volunteer, run `manyhands worker status`; as an operator, pass --data";
+            self.grid.address(context).map_err(|failure| failure.hint(hint))?;
+        }
         let session = self.grid.session(context).await?;
         let reply = session.jobs().why(v1::WhyRequest::from(subject)).await?.into_inner();
         context.terminal.line(&reply.sentence)

@@ -69,6 +69,8 @@ pub(super) struct RawJob {
     /// have finished.
     #[serde(default)]
     pub(super) temporary: Vec<Spanned<String>>,
+    /// What volunteers and the site's visitors may see.
+    pub(super) public: Option<Spanned<Public>>,
     /// The stages of a workflow. The file's other keys are their defaults.
     #[serde(default)]
     pub(super) stage: Vec<Spanned<RawJob>>,
@@ -77,6 +79,21 @@ pub(super) struct RawJob {
 /// A missing `module` is marked by an empty span, since a stage may inherit the key.
 fn missing_module() -> Spanned<String> {
     Spanned::new(0..0, String::new())
+}
+
+/// The `[public]` table.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Public {
+    pub(super) title: Spanned<String>,
+    pub(super) summary: Option<Spanned<String>>,
+    /// A web page about the research.
+    pub(super) link: Option<Spanned<String>>,
+    /// The path of a PNG or JPEG file, relative to the job file.
+    pub(super) picture: Option<Spanned<String>>,
+    /// Whether anyone may download the results from the site. Default: false.
+    #[serde(default)]
+    pub(super) results: bool,
 }
 
 /// The `stop` table.

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use manyhands_core::job::private::JobSecret;
+use manyhands_proto::v1::DescribeRequest;
 use toml::Spanned;
 
 use super::inputs::output_pattern;
@@ -26,6 +27,7 @@ pub struct WorkflowFile {
     name: String,
     /// The stages in dependency order. A file without `[[stage]]` has one stage with an empty name.
     stages: Vec<(String, RawJob)>,
+    public: Option<DescribeRequest>,
 }
 
 /// A workflow that is ready to be submitted.
@@ -59,6 +61,7 @@ impl WorkflowFile {
         let source = SourceText::new(path, text);
         let raw = parse(&source)?;
         let name = raw.name.get_ref().clone();
+        let public = super::public::read(&source, scope, &raw)?;
         let mut stages = stages::split(&source, raw)?;
         for (_, stage) in &mut stages {
             if stage.module.span().is_empty() {
@@ -72,7 +75,13 @@ impl WorkflowFile {
                 module.drain(..module.rfind(['/', '\\']).map_or(0, |at| at + 1));
             }
         }
-        Ok(Self { source, scope, name, stages })
+        Ok(Self { source, scope, name, stages, public })
+    }
+
+    /// The `[public]` table, for [`Session::describe`](crate::session::Session::describe).
+    #[must_use]
+    pub fn public(&self) -> Option<&DescribeRequest> {
+        self.public.as_ref()
     }
 
     /// The numbers of the submitted jobs that this file reads.

@@ -81,7 +81,7 @@ fn departed_host(id: u64) -> Vec<Write> {
     let (key, standing) =
         (Key(Digest::of(&id.to_le_bytes()).0), Standing { compared: 50, ..Standing::default() });
     let host = Host { key, volunteer, standing, ..host };
-    let volunteer = Volunteer { id: volunteer, name: None, joined_at: host.enrolled_at };
+    let volunteer = Volunteer::new(volunteer, None, host.enrolled_at);
     vec![Write::PutVolunteer(volunteer), Write::PutHost(Box::new(host))]
 }
 

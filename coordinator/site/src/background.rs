@@ -1,5 +1,6 @@
 //! The site's background tasks. Errors are logged where they occur, and the next round retries.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use manyhands_core::base::limits::JOBS_OPEN_MAX;
@@ -10,7 +11,7 @@ use tonic::Status;
 
 use crate::clock;
 use crate::community::totals::{DAY_MS, LedgerSums};
-use crate::community::{departed_volunteers, papers, profiles, totals};
+use crate::community::{accounts, departed_volunteers, papers, profiles, totals};
 use crate::grid::Notice;
 use crate::state::SiteState;
 use crate::widgets::day;
@@ -32,6 +33,7 @@ pub(crate) async fn follow_ledger(site: &SiteState) {
         sleep(INTERVAL).await;
     }
     loop {
+        drop(apply_merges(site).await);
         if add_new_rows(site).await.unwrap_or(0) < ROWS_PER_WRITE {
             sleep(INTERVAL).await;
         }
@@ -42,12 +44,34 @@ pub(crate) async fn follow_ledger(site: &SiteState) {
 /// may have been restored from a backup.
 async fn reconcile(site: &SiteState) -> Result<(), Status> {
     let summed = site.community.read(totals::summed_rows).await?;
-    if summed > site.read_store(|store| store.ledger_head()).await?.rows {
+    let applied = site.community.read(accounts::owners).await?;
+    let stored = site.read_store(|store| Ok((store.ledger_head()?, store.merged_volunteers()?)));
+    let (head, merged) = stored.await?;
+    let merged = BTreeMap::from_iter(merged);
+    if summed > head.rows || applied.keys().any(|volunteer| !merged.contains_key(volunteer)) {
         site.community.write(totals::clear).await?;
+    }
+    apply_merges(site).await?;
+    for host in site.community.read(|db| accounts::computers(db, false)).await? {
+        if site.read_store(move |store| store.host(host)).await?.is_none_or(|it| it.is_forgotten())
+        {
+            site.community.erase_computer(host).await?;
+        }
     }
     let volunteers = site.community.read(profiles::volunteers).await?;
     let departed = site.read_store(|store| departed_volunteers(store, volunteers)).await?;
     site.community.erase_profiles(departed).await
+}
+
+/// Moves the totals and profiles of the volunteers that the engine has merged.
+pub(crate) async fn apply_merges(site: &SiteState) -> Result<(), Status> {
+    let applied = site.community.read(accounts::owners).await?;
+    for (volunteer, owner) in site.read_store(|store| store.merged_volunteers()).await? {
+        if applied.get(&volunteer) != Some(&owner) {
+            site.community.write(move |db| accounts::merge(db, volunteer, owner)).await?;
+        }
+    }
+    Ok(())
 }
 
 /// Returns the number of ledger rows added to the totals.
@@ -76,6 +100,7 @@ pub(crate) async fn publish_changes(site: &SiteState) {
     loop {
         let now = clock::now();
         if site.sessions.sweep(now).await.is_ok()
+            && site.grid.remote_control().sweep().await.is_ok()
             && let Ok(notices) = notices(site, now).await
         {
             site.grid.post_notices(&notices);
@@ -92,9 +117,10 @@ pub(crate) async fn publish_changes(site: &SiteState) {
 }
 
 /// Returns counters that change whenever any page's content changes.
-async fn fingerprint(site: &SiteState) -> Result<[u64; 7], Status> {
+async fn fingerprint(site: &SiteState) -> Result<[u64; 8], Status> {
     let summed = site.community.read(totals::summed_rows).await?;
-    let connected = site.grid.connected_hosts();
+    let (connected, remote) =
+        (site.grid.connected_hosts(), site.grid.remote_control().version().await?);
     site.read_store(move |store| {
         let (last, open) = (store.last_ids()?, store.jobs_open(JOBS_OPEN_MAX)?);
         let progress =
@@ -103,7 +129,7 @@ async fn fingerprint(site: &SiteState) -> Result<[u64; 7], Status> {
             store.jobs_settling(JOBS_OPEN_MAX)?.len() + store.jobs_swept(JOBS_OPEN_MAX)?.len();
         let (progress, open) = (progress.sum(), open.len() as u64);
         // `last.act` is the number of the latest audit log entry.
-        Ok([summed, connected, last.job, last.act, open, ending as u64, progress])
+        Ok([summed, connected, remote, last.job, last.act, open, ending as u64, progress])
     })
     .await
 }

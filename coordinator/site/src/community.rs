@@ -1,15 +1,21 @@
-//! The community database: volunteers' names and teams, published jobs, papers and credit totals.
+//! The community database: volunteers' names and teams, jobs' public descriptions, published
+//! results, papers and credit totals.
 //!
 //! It is separate from the engine's store, because the engine never uses this data and must not
 //! wait for it.
 
+pub(crate) mod accounts;
 pub(crate) mod papers;
 pub(crate) mod profiles;
+pub(crate) mod showcases;
+pub(crate) mod statistics;
 pub(crate) mod totals;
 
 use std::path::Path;
 
-use manyhands_core::base::id::VolunteerId;
+use manyhands_core::base::id::{HostId, JobId, VolunteerId};
+use manyhands_proto::showcase::{self, ShowcaseError};
+use manyhands_proto::v1::{DescribeRequest, Showcase};
 use manyhands_store::postgres::{DatabaseUrl, Postgres};
 use manyhands_store::sql::Sql;
 use manyhands_store::{OpenError, sql};
@@ -17,7 +23,9 @@ use rusqlite::Connection;
 use rusqlite_migration::{M, Migrations};
 use tonic::Status;
 
+use self::accounts::Computer;
 pub use self::profiles::{Profile, departed_volunteers};
+use self::showcases::ShowcaseSource;
 use crate::async_sql::AsyncSql;
 
 /// One writing and one reading connection. Clones share them.
@@ -49,8 +57,11 @@ impl Community {
                 "pragma journal_mode = wal; pragma synchronous = full; pragma fullfsync = on;
                  pragma secure_delete = on",
             )?;
-            let schema = M::up(include_str!("community/0001_start.sql"));
-            Migrations::new(vec![schema]).to_latest(&mut db)?;
+            let steps = [
+                include_str!("community/0001_start.sql"),
+                include_str!("community/0002_accounts.sql"),
+            ];
+            Migrations::new(steps.map(M::up).into()).to_latest(&mut db)?;
             Ok(db)
         };
         open().map_err(|source| OpenError::Failed { path: path.to_owned(), source })
@@ -68,6 +79,56 @@ impl Community {
             volunteers.into_iter().try_for_each(|id| profiles::set(db, id, &empty))
         })
         .await
+    }
+
+    /// Reads the name that a computer's owner gave it, and whether it is listed publicly.
+    pub async fn computer(&self, host: HostId) -> Result<(String, bool), Status> {
+        let Computer { name, is_listed } =
+            self.read(move |db| accounts::computer(db, host)).await?;
+        Ok((name, is_listed))
+    }
+
+    /// Erases both.
+    pub async fn erase_computer(&self, host: HostId) -> Result<(), Status> {
+        self.write(move |db| accounts::set_computer(db, host, &Computer::default())).await
+    }
+
+    /// The public descriptions of those jobs that have one.
+    pub async fn showcases(&self, jobs: Vec<ShowcaseSource>) -> Result<Vec<Showcase>, Status> {
+        self.read(move |db| {
+            jobs.iter().filter_map(|job| showcases::get(db, job).transpose()).collect()
+        })
+        .await
+    }
+
+    /// The public picture of the first job, if it has one.
+    pub async fn picture(&self, jobs: Vec<ShowcaseSource>) -> Result<Option<Vec<u8>>, Status> {
+        self.read(move |db| jobs.first().map_or(Ok(None), |job| showcases::picture(db, job))).await
+    }
+
+    /// Validates and stores a job's public description. If all its texts are empty, it is removed.
+    /// `None` keeps the picture, and an empty one removes it.
+    pub async fn describe(&self, new: &Showcase, picture: Option<Vec<u8>>) -> Result<(), Status> {
+        let job = JobId(new.job);
+        if [&new.title, &new.summary, &new.link].iter().all(|text| text.trim().is_empty()) {
+            return self.write(move |db| showcases::remove(db, job)).await;
+        }
+        let invalid = |error: ShowcaseError| Status::invalid_argument(error.to_string());
+        let new = showcase::validate(new).map_err(invalid)?;
+        if let Some(picture) = picture.as_ref().filter(|picture| !picture.is_empty()) {
+            showcase::picture_type(picture).map_err(invalid)?;
+        }
+        self.write(move |db| showcases::set(db, &new, picture.as_deref())).await
+    }
+
+    /// Applies the `[public]` table of the job file that was submitted as `job`.
+    pub async fn apply(&self, job: JobId, public: DescribeRequest) -> Result<(), Status> {
+        let showcase = Showcase { job: job.0, ..public.showcase.unwrap_or_default() };
+        self.describe(&showcase, Some(public.picture.into())).await?;
+        if public.publishes_results {
+            self.write(move |db| papers::set_published(db, job, true)).await?;
+        }
+        Ok(())
     }
 
     pub(crate) async fn read<T: Send + 'static>(

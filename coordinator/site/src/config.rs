@@ -115,6 +115,11 @@ impl SiteConfig {
 }
 
 impl RawSiteConfig {
+    /// The project's name, if one is set.
+    pub fn name(&self) -> Option<&str> {
+        self.name.as_deref()
+    }
+
     /// Applies the defaults. Returns `None` if `listen` is not set, which disables the site.
     pub fn resolve(self) -> Option<SiteConfig> {
         self.listen.map(|listen| self.listening_on(listen))

@@ -23,6 +23,7 @@ use manyhands_proto::v1::WhyRequest;
 use manyhands_proto::v1::why_request::About;
 use tokio::time::timeout;
 use tonic::Status;
+use unicode_normalization::UnicodeNormalization as _;
 
 use crate::language::Language;
 use crate::sessions::Kind;
@@ -57,6 +58,8 @@ pub(crate) struct User {
     pub(crate) account: Option<Account>,
     /// If the key is a host's: its owner and its nickname.
     pub(crate) host: Option<(VolunteerId, String)>,
+    /// Whether the key is a browser tab's, which was admitted without an invite.
+    pub(crate) is_tab: bool,
 }
 
 impl Context {
@@ -103,9 +106,9 @@ impl Context {
             other => other.filter(|account| !account.is_revoked()),
         };
         let host = host.filter(|host| !host.is_forgotten() && host.revoked.is_none());
-        let host = host.filter(|host| !host.capabilities.is_browser());
-        let host = host.map(|host| (host.volunteer, host.nickname));
-        Ok((account.is_some() || host.is_some()).then_some(User { key, account, host }))
+        let is_tab = host.as_ref().is_some_and(|host| host.capabilities.is_browser());
+        let host = host.map(|host| (host.owner(), host.nickname));
+        Ok((account.is_some() || host.is_some()).then_some(User { key, account, host, is_tab }))
     }
 
     /// Translates a string into the visitor's language.
@@ -177,7 +180,8 @@ impl Context {
 
     /// Reads a name or title as a single line, without control or text-direction characters.
     pub(crate) fn line(&self, name: &str) -> Result<String, Status> {
-        let mut line = self.field(name).split_whitespace().collect::<Vec<_>>().join(" ");
+        let words: Vec<_> = self.field(name).split_whitespace().collect();
+        let mut line: String = words.join(" ").nfc().collect();
         line.retain(|c| !is_control(c));
         if line.chars().count() > LINE_CHARS_MAX {
             let max = LINE_CHARS_MAX.to_string();
@@ -207,6 +211,15 @@ impl Context {
         Some(self.user.as_ref()?.host.as_ref()?.0)
     }
 
+    /// Whether the user is signed in with a key that was admitted to the grid.
+    pub(crate) fn is_member(&self) -> bool {
+        self.user.as_ref().is_some_and(|user| !user.is_tab)
+    }
+
+    pub(crate) fn require_volunteer(&self) -> Result<VolunteerId, Status> {
+        self.volunteer().ok_or_else(|| self.forbidden())
+    }
+
     /// Whether the user has this administrative role (a [`Rank`]) or a higher one.
     pub(crate) fn has_rank(&self, rank: Rank) -> bool {
         self.account().and_then(|account| account.rank) >= Some(rank)
@@ -218,6 +231,10 @@ impl Context {
 
     pub(crate) fn key(&self) -> Result<PublicKey, Status> {
         self.user.as_ref().map(|user| user.key).ok_or_else(|| self.forbidden())
+    }
+
+    pub(crate) fn engine_key(&self) -> Result<Key, Status> {
+        Ok(Key(*self.key()?.as_bytes()))
     }
 
     /// Builds a gRPC request that is authenticated with the session's key.

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 use futures_util::stream::BoxStream;
+use manyhands_core::api::command::Command;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::time::Timestamp;
@@ -24,6 +25,8 @@ use manyhands_store::SqlStore;
 use tokio::sync::mpsc;
 use tokio_util::task::TaskTracker;
 use tonic::Status;
+
+use crate::remote::RemoteControl;
 
 /// A stream that may fail with a gRPC status.
 pub type StatusStream<T> = BoxStream<'static, Result<T, Status>>;
@@ -81,6 +84,15 @@ pub trait Grid: Send + Sync {
     ) -> Result<v1::SubmitPlanReply, Status>;
     /// Runs the worker protocol for a browser tab until it disconnects.
     async fn serve_tab(&self, socket: TabSocket);
+    /// Runs a command of a volunteer's account. The caller has authenticated its key.
+    async fn execute(&self, command: Command) -> Result<(), Status>;
+
+    /// Erases a host's personal data, as if the host had asked for it.
+    async fn erase_host(&self, key: PublicKey) -> Result<(), Status>;
+
+    /// The states of, and commands for, the workers that allow remote control.
+    fn remote_control(&self) -> &RemoteControl;
+
     /// The number of hosts that are connected to any coordinator.
     fn connected_hosts(&self) -> u64;
     /// Whether a host is connected to any coordinator.
@@ -161,6 +173,8 @@ pub struct UploadedJob {
     pub stages: Vec<UploadedStage>,
     /// The manifests whose jobs no browser tab may compute.
     pub without_browsers: Vec<Digest>,
+    /// The job file's public description, if it has one.
+    pub public: Option<v1::DescribeRequest>,
 }
 
 /// One stage of an uploaded workflow.

@@ -20,6 +20,7 @@ mod async_sql;
 mod background;
 mod chart;
 mod clock;
+mod codes;
 mod community;
 mod config;
 mod content;
@@ -33,6 +34,7 @@ mod markdown;
 mod pages;
 mod public_invite;
 mod rate_limit;
+mod remote;
 mod routes;
 mod server;
 mod sessions;
@@ -41,6 +43,7 @@ mod tabs;
 mod validity;
 mod widgets;
 
+pub use community::showcases::{ShowcaseSource, showcase_sources};
 pub use community::{Community, Profile, departed_volunteers};
 pub use config::{Browsers, Downloads, RawSiteConfig, SiteConfig};
 pub(crate) use context::{Context, PageResult};
@@ -49,6 +52,7 @@ pub use grid::{
     UploadedStage, WriteResult,
 };
 pub use rate_limit::Buckets;
+pub use remote::RemoteControl;
 pub use server::{ACME_DIR, CONNECTIONS_MAX, CONTENT_DIR, Site, SiteError, UPLOADS_DIR};
 pub use sessions::SessionStore;
 pub(crate) use state::SiteState;

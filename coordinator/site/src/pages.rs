@@ -12,5 +12,7 @@ pub(super) mod ledger;
 pub(super) mod login;
 pub(super) mod news;
 pub(super) mod operate;
+pub(super) mod showcase;
+pub(super) mod stats;
 pub(super) mod submit;
 pub(super) mod volunteer;

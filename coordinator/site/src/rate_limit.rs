@@ -25,6 +25,13 @@ impl<K: Hash + Eq + Clone> Buckets<K> {
     pub fn new(per_s: u32, burst: u32) -> Self {
         Self::with_clock(per_s, burst, MonotonicClock)
     }
+
+    /// Allows each key one call per minute, with bursts of `burst`.
+    pub(crate) fn per_minute(burst: NonZeroU32) -> Self {
+        let quota = Quota::per_minute(NonZeroU32::MIN).allow_burst(burst);
+        let limiter = RateLimiter::hashmap_with_clock(quota, MonotonicClock);
+        Self { limiter, calls: AtomicUsize::new(1) }
+    }
 }
 
 impl<K: Hash + Eq + Clone, C: Clock> Buckets<K, C> {

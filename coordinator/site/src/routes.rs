@@ -12,8 +12,8 @@ use crate::guard::Guard;
 use crate::pages::job::{actions, archive, page, results};
 use crate::pages::operate::{health, history, hosts, invites, scientists};
 use crate::pages::{
-    assets, compute, counters, home, jobs, join, leaderboards, ledger, login, news, submit,
-    volunteer,
+    assets, compute, counters, home, jobs, join, leaderboards, ledger, login, news, showcase,
+    stats, submit, volunteer,
 };
 use crate::{Context, PageResult, SiteState, guard, layout};
 
@@ -41,6 +41,7 @@ const ROUTES: &[(MethodFilter, &str, Handler)] = routes! {
     GET "/{name}" assets::static_file;
 
     GET "/login" login::instructions;
+    POST "/login" login::recover;
     GET "/login/{ticket}" login::confirm;
     POST "/login/{ticket}" login::sign_in;
     POST "/logout" login::sign_out;
@@ -52,14 +53,19 @@ const ROUTES: &[(MethodFilter, &str, Handler)] = routes! {
     POST "/volunteers/{volunteer}" volunteer::remove_name;
     GET "/me" volunteer::my_page;
     POST "/me" volunteer::update_profile;
+    GET "/me/account" volunteer::account::page;
+    POST "/me/account" volunteer::account::handle;
+    POST "/me/computers/{host}" volunteer::computers::update;
     GET "/me/certificate" volunteer::certificate;
     GET "/ledger.jsonl" ledger::download;
 
+    GET "/stats/{name}" stats::file;
     GET "/submit" submit::page;
     POST "/submit" submit::handle_upload;
     GET "/jobs" jobs::list;
     GET "/jobs/{job}" page::show;
     POST "/jobs/{job}" actions::handle;
+    GET "/jobs/{job}/picture" showcase::picture;
     GET "/jobs/{job}/receipt.json" archive::receipt;
     GET "/jobs/{job}/results.csv" archive::results_csv;
     GET "/jobs/{job}/results.zip" archive::results_zip;

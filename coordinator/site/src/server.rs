@@ -14,6 +14,7 @@ use tokio::net::TcpListener;
 use tokio::sync::{Mutex, Semaphore, watch};
 
 use crate::acme::Acme;
+use crate::codes::CodeLimits;
 use crate::community::Community;
 use crate::config::SiteConfig;
 use crate::content::Content;
@@ -136,6 +137,7 @@ impl Site {
             content: self.content,
             languages: self.languages,
             scratch: self.scratch,
+            code_limits: CodeLimits::new(),
             tabs: TabLimits::new(info.hosts_max),
             version: watch::Sender::new(info.started_at.0),
             grid,

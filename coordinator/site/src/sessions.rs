@@ -26,14 +26,18 @@ const SCHEMA: &str = "
         serial integer not null, until integer not null
     ) strict;
     create index session_by_key on session (key, serial);
-    create index session_by_end on session (until)";
+    create index session_by_end on session (until);
+    create table remote (
+        host integer primary key, state text not null, detail text not null,
+        can_resume integer not null, command integer not null, until integer not null
+    ) strict";
 
 /// Login tickets and browser sessions. Clones share them.
 #[derive(Clone, Debug)]
 pub struct SessionStore {
     /// The site's origin, if the site is enabled.
     address: Option<String>,
-    db: AsyncSql,
+    pub(crate) db: AsyncSql,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -11,6 +11,7 @@ use manyhands_store::SqlStore;
 use tokio::sync::{Mutex, Semaphore, oneshot, watch};
 use tonic::Status;
 
+use crate::codes::CodeLimits;
 use crate::community::Community;
 use crate::config::SiteConfig;
 use crate::content::Content;
@@ -40,6 +41,7 @@ pub(crate) struct SiteState {
     pub(crate) scientist_downloads: Arc<Semaphore>,
     pub(crate) uploads: Arc<Semaphore>,
     pub(crate) tabs: TabLimits,
+    pub(crate) code_limits: CodeLimits,
     pub(crate) manifests: Mutex<VecDeque<(Digest, Arc<Manifest>)>>,
 }
 

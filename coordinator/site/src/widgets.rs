@@ -4,7 +4,9 @@ use std::fmt::Display;
 
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
-use maud::{Markup, html};
+use maud::{Markup, PreEscaped, html};
+use qrcode::QrCode;
+use qrcode::render::svg::Color;
 
 use crate::community::papers::Paper;
 use crate::context::Context;
@@ -114,6 +116,14 @@ pub(crate) fn command(cx: &Context, line: &str) -> Markup {
         pre { code { (line) } }
         button type="button" hidden data-copied=(cx.t("Copied")) { (cx.t("Copy")) }
     } }
+}
+
+/// A QR code. It is always black on white, which scans best.
+pub(crate) fn qr_code(text: &str, label: &str) -> Markup {
+    let Ok(code) = QrCode::new(text) else { return html! {} };
+    let image = code.render::<Color<'_>>().module_dimensions(1, 1).build();
+    let image = image.split_once("?>").map_or(image.as_str(), |(_head, svg)| svg);
+    html! { div.code role="img" aria-label=(label) { (PreEscaped(image)) } }
 }
 
 pub(crate) fn field(label: &str, name: &str, value: &str) -> Markup {

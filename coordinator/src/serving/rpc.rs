@@ -32,7 +32,7 @@ use tonic::service::Routes;
 pub(super) use self::admin::Admin;
 pub(super) use self::blobs::stream_blob;
 pub(super) use self::jobs::{Jobs, copy_reused_results, expand_stages, submit_upload};
-pub(super) use self::work::serve_tab;
+pub(super) use self::work::{erase_host, serve_tab};
 use crate::cluster::FRAME_BYTES_MAX;
 use crate::shared::Shared;
 

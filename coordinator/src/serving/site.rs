@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
+use manyhands_core::api::command::Command;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::time::Timestamp;
@@ -18,12 +19,12 @@ use manyhands_proto::identity::PublicKey;
 use manyhands_proto::invite::Invite;
 use manyhands_proto::v1;
 use manyhands_site::{
-    Community, Grid, GridInfo, JobsService, Notice, Site, StatusStream, StoreQuery, TabSocket,
+    Grid, GridInfo, JobsService, Notice, RemoteControl, Site, StatusStream, StoreQuery, TabSocket,
     UploadedJob, WriteResult,
 };
 use tonic::Status;
 
-use super::rpc::{Admin, Jobs, serve_tab, stream_blob, submit_upload};
+use super::rpc::{Admin, Jobs, erase_host, serve_tab, stream_blob, submit_upload};
 use crate::clock;
 use crate::engine::Reader;
 use crate::shared::Shared;
@@ -41,7 +42,6 @@ pub type JobReader = fn(&Path, JobSecret, &Blobs) -> Result<UploadedJob, String>
 #[derive(Debug)]
 pub(super) struct SiteServer {
     pub(super) site: Site,
-    pub(super) community: Community,
     /// A separate connection, so that workers never wait behind visitors.
     pub(super) reader: Reader,
     pub(super) job_reader: Option<JobReader>,
@@ -49,7 +49,7 @@ pub(super) struct SiteServer {
 
 impl SiteServer {
     pub(super) fn serve(self, shared: &Arc<Shared>, invite: Invite) -> BoxFuture<'static, ()> {
-        let (Self { site, community, reader, job_reader }, config) = (self, &shared.config);
+        let (Self { site, reader, job_reader }, config) = (self, &shared.config);
         let info = GridInfo {
             identity: shared.identity.clone(),
             invite,
@@ -64,7 +64,12 @@ impl SiteServer {
         };
         let (jobs, admin) = (Jobs(Arc::clone(shared)), Admin(Arc::clone(shared)));
         let grid = Adapter { shared: Arc::clone(shared), jobs, admin, reader, job_reader };
-        Box::pin(site.serve(Arc::new(grid), info, community, shared.sessions.clone()))
+        Box::pin(site.serve(
+            Arc::new(grid),
+            info,
+            shared.community.clone(),
+            shared.sessions.clone(),
+        ))
     }
 }
 
@@ -145,6 +150,18 @@ impl Grid for Adapter {
 
     async fn serve_tab(&self, socket: TabSocket) {
         serve_tab(Arc::clone(&self.shared), socket).await;
+    }
+
+    async fn execute(&self, command: Command) -> Result<(), Status> {
+        self.shared.execute(command).await.map(drop)
+    }
+
+    async fn erase_host(&self, key: PublicKey) -> Result<(), Status> {
+        erase_host(&self.shared, key).await.map(drop)
+    }
+
+    fn remote_control(&self) -> &RemoteControl {
+        &self.shared.remote
     }
 
     fn connected_hosts(&self) -> u64 {

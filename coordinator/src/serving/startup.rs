@@ -19,7 +19,7 @@ use manyhands_net::link::{
 };
 use manyhands_proto::identity::{Identity, PublicKey};
 use manyhands_proto::invite::Invite;
-use manyhands_site::{Community, SessionStore, Site};
+use manyhands_site::{Community, RemoteControl, SessionStore, Site};
 use manyhands_store::SqliteStore;
 use manyhands_store::postgres::DatabaseUrl;
 use tokio::net::TcpListener;
@@ -96,6 +96,7 @@ async fn open(config: Config) -> Result<Coordinator, RunError> {
         }
     };
     let (community, site) = open_site(&config, &database, &engine, &invite).await?;
+    let sessions = SessionStore::new(site.as_ref().map(|site| site.site.address()), database.url());
     admit_operator(&engine, &reader, key).await;
 
     let public = public_address(&config, &invite);
@@ -106,7 +107,8 @@ async fn open(config: Config) -> Result<Coordinator, RunError> {
     let origin = has_swarm.then(|| Origin::new(&identity, peers.tracker(), blobs.clone(), percent));
     let LocalState { hub, metrics, is_paused, draining } = local;
     let shared = Arc::new(Shared {
-        sessions: SessionStore::new(site.as_ref().map(|site| site.site.address()), database.url()),
+        remote: RemoteControl::new(&sessions),
+        sessions,
         uploads: UploadBudgets::new(config.uploads.daily),
         config,
         identity,
@@ -242,23 +244,22 @@ fn warn_about_losses(data: &Path, store: &SqliteStore) {
     }
 }
 
-/// Opens the site if it is enabled. An existing community database is opened even without it, since
-/// volunteers may ask for their data to be erased.
+/// Opens the site if it is enabled. The community database is needed even without it, for jobs'
+/// public descriptions and for erasing volunteers' data.
 async fn open_site(
     config: &Config,
     database: &Database,
     engine: &EngineHandle,
     invite: &Invite,
-) -> Result<(Option<Community>, Option<Box<SiteServer>>), RunError> {
+) -> Result<(Community, Option<Box<SiteServer>>), RunError> {
     let (path, url) = (config.data_dir.join(COMMUNITY), database.url());
-    let open = || url.map_or_else(|| Community::open(&path), |url| Ok(Community::postgres(url)));
-    let Some(site) = &config.site else {
-        return Ok(((path.exists() || url.is_some()).then(open).transpose()?, None));
-    };
+    let community =
+        url.map_or_else(|| Community::open(&path), |url| Ok(Community::postgres(url)))?;
+    let Some(site) = &config.site else { return Ok((community, None)) };
     let reader = engine.reader(database.reader()?).map_err(OpenEngineError::Thread)?;
     let site = Site::open(site, &config.data_dir, bind(site.listen).await?, invite)?;
-    let server = SiteServer { site, community: open()?, reader, job_reader: None };
-    Ok((Some(server.community.clone()), Some(Box::new(server))))
+    let server = SiteServer { site, reader, job_reader: None };
+    Ok((community, Some(Box::new(server))))
 }
 
 /// The engine's part of the configuration.

@@ -17,7 +17,7 @@ pub(crate) fn refused(refusal: &Refusal) -> Status {
         Refusal::HostSuspended { rest, .. } => {
             with_pushback(status, rest.unwrap_or(BLOCKED_RETRY_DELAY))
         }
-        Refusal::HostForgotten(_) | Refusal::HostRevoked { .. } => {
+        Refusal::HostForgotten(_) | Refusal::HostRevoked { .. } | Refusal::AccountBanned { .. } => {
             with_pushback(status, BLOCKED_RETRY_DELAY)
         }
         _ => status,
@@ -41,6 +41,7 @@ fn code(refusal: &Refusal) -> Code {
         | Refusal::SourceUnits { .. }
         | Refusal::InviteExpired
         | Refusal::InviteUsedUp
+        | Refusal::Link(_)
         | Refusal::LeaseExpired(_)
         | Refusal::TooFewVolunteers { .. }
         | Refusal::OtherManifest { .. } // signed for a different manifest
@@ -63,6 +64,7 @@ fn code(refusal: &Refusal) -> Code {
         | Refusal::HostSuspended { .. }
         | Refusal::HostForgotten(_)
         | Refusal::HostRevoked { .. }
+        | Refusal::AccountBanned { .. }
         | Refusal::InviteNeeded
         | Refusal::UnknownInvite
         | Refusal::InviteForOther(_) // the invite is for a different role

@@ -31,11 +31,13 @@ impl Location {
             let tables = db.engine_tables()?;
             rows += store.atomically(|| copy_tables(&tables, &db, &store))?;
             store.atomically(|| db.migrate_copy(&store))?;
-            rows += export_site(&db, to)?;
+            rows += export_site(&db.site_tables()?, &db, to)?;
         } else {
             let engine = self.database.reader()?.into_connection();
             rows += store.atomically(|| copy_tables(&transfer::engine(), &engine, &store))?;
-            rows += self.site_file()?.map_or(Ok(0), |site| export_site(&site, to))?;
+            rows += self
+                .site_file()?
+                .map_or(Ok(0), |site| export_site(&transfer::site(), &site, to))?;
         }
         close(store, &to.join(DATABASE))?;
         // A secret is stored before its job, so every job in the snapshot has its secret.
@@ -60,7 +62,7 @@ impl Location {
             let engine = self.database.reader()?.into_connection();
             let mut rows = copy_tables(&transfer::engine(), &engine, &db)?;
             if let Some(site) = self.site_file()? {
-                rows += copy_tables(&transfer::SITE, &site, &db)?;
+                rows += copy_tables(&transfer::site(), &site, &db)?;
             }
             if self.bucket.is_some() {
                 let catalogue = Catalogue::connect(&self.data.join(CATALOGUE))?;
@@ -72,7 +74,7 @@ impl Location {
             before_commit().map(|()| rows)
         })?;
         // Autovacuum does this too, but only after a while.
-        let names = transfer::engine().into_iter().chain(transfer::SITE).map(|table| table.name);
+        let names = transfer::engine().into_iter().chain(transfer::site()).map(|table| table.name);
         drop(db.execute_batch(&format!("analyze {}", names.collect::<Vec<_>>().join(", "))));
         Ok(rows)
     }
@@ -83,9 +85,9 @@ impl Location {
     }
 }
 
-fn export_site(from: &dyn Sql, to: &Path) -> Result<u64> {
+fn export_site(tables: &[Table], from: &dyn Sql, to: &Path) -> Result<u64> {
     let site = Community::connect(&to.join(COMMUNITY))?;
-    let rows = site.atomically(|| copy_tables(&transfer::SITE, from, &site))?;
+    let rows = site.atomically(|| copy_tables(tables, from, &site))?;
     close(site, &to.join(COMMUNITY))?;
     Ok(rows)
 }

@@ -15,7 +15,7 @@ mod statement;
 mod unit;
 mod workflow;
 
-pub(super) use account::{AccountBody, InviteBody, account, invite, invited_volunteer};
+pub(super) use account::{AccountBody, InviteBody, account, invite, invited_volunteer, volunteer};
 pub(super) use dispute::{DisputeBody, dispute};
 pub(super) use host::{HostBody, host};
 pub(super) use job::{

@@ -34,7 +34,7 @@ pub(crate) fn host(host: &Host) -> [Value; 9] {
         signed(host.id.0).into(),
         host.key.0.to_vec().into(),
         host.next_deadline_at().map(stamp).into(),
-        signed(host.volunteer.0).into(),
+        signed(host.owner().0).into(),
         host.standing.compared.into(), // results that count toward probation
         stamp(host.seen_at).into(),
         body::HostBody::from(host).encode_to_vec().into(),

@@ -42,7 +42,11 @@ macro_rules! rows {
         concat!("select id, key, body from host ", $tail)
     };
     (volunteer $tail:literal) => {
-        concat!("select id, name, joined_at from volunteer ", $tail)
+        concat!(
+            "select id, name, joined_at, merged_into, link, link_expires_at, recovery ",
+            "from volunteer ",
+            $tail
+        )
     };
 }
 
@@ -81,13 +85,7 @@ impl<C: Sql> SqlStore<C> {
         sql: &str,
         params: impl Params,
     ) -> Result<Option<Volunteer>, StoreError> {
-        self.connection.one(sql, params, |(id, name, joined_at)| {
-            Ok(Volunteer {
-                id: VolunteerId(unsigned("volunteer id", id)?),
-                name,
-                joined_at: Timestamp(unsigned("joined_at", joined_at)?),
-            })
-        })
+        self.connection.one(sql, params, body::volunteer)
     }
 
     /// The net credit that hosts have earned for a job.
@@ -411,6 +409,10 @@ impl<C: Sql> Store for SqlStore<C> {
 
     fn volunteer(&self, id: VolunteerId) -> Result<Option<Volunteer>, StoreError> {
         self.volunteer_where(rows!(volunteer "where id = ?1"), [signed(id.0)])
+    }
+
+    fn volunteer_by_code(&self, code: &Digest) -> Result<Option<Volunteer>, StoreError> {
+        self.volunteer_where(rows!(volunteer "where link = ?1 or recovery = ?1"), [code.0])
     }
 
     fn volunteer_by_name(&self, name: &str) -> Result<Option<Volunteer>, StoreError> {

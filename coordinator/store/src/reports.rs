@@ -45,6 +45,13 @@ impl<C: Sql> SqlStore<C> {
         )
     }
 
+    /// Each volunteer who was merged into another, with that one.
+    pub fn merged_volunteers(&self) -> Result<Vec<(VolunteerId, VolunteerId)>, StoreError> {
+        let sql = "select id, merged_into from volunteer where merged_into is not null order by id";
+        let id = |id| unsigned("volunteer id", id).map(VolunteerId);
+        self.connection.list(sql, (), |(from, into)| Ok((id(from)?, id(into)?)))
+    }
+
     /// Whether a host has credit for a job. The `voucher` table has the totals per job and host.
     pub fn has_helped(&self, job: JobId, host: HostId) -> Result<bool, StoreError> {
         let sql = "select replicas from voucher where job = ?1 and host = ?2";

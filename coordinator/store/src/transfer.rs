@@ -23,6 +23,12 @@ const fn table(name: &'static str, keys: usize, columns: &'static str) -> Table 
 /// The tables of `coordinator.db`.
 #[must_use]
 pub fn engine() -> Vec<Table> {
+    let columns = "id, name, joined_at, merged_into, link, link_expires_at, recovery";
+    let update = |old: Table| if old.name == "volunteer" { Table { columns, ..old } } else { old };
+    engine_without_accounts().into_iter().map(update).collect()
+}
+
+pub(crate) fn engine_without_accounts() -> Vec<Table> {
     let job = table("job", 1, "id, manifest, submitter, state, body, stored_bytes, unindexed");
     let others = ENGINE.into_iter().filter(|table| table.name != job.name);
     [job, table("result", 2, "key, unit, inputs")].into_iter().chain(others).collect()
@@ -53,6 +59,17 @@ pub const ENGINE: [Table; 16] = [
 ];
 
 /// The tables of `site.db`.
+#[must_use]
+pub fn site() -> Vec<Table> {
+    let added = [
+        table("merged", 1, "volunteer, owner"),
+        table("computer", 1, "host, name, is_listed"),
+        table("showcase", 1, "job, title, summary, link, picture"),
+    ];
+    SITE.into_iter().chain(added).collect()
+}
+
+/// The tables of `site.db` in its first format.
 pub const SITE: [Table; 6] = [
     table("profile", 1, "volunteer, name, team"),
     table("published", 1, "job"),

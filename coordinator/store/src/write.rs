@@ -106,9 +106,20 @@ impl<C: Sql> SqlStore<C> {
 
     fn put_volunteer(&self, volunteer: &Volunteer) -> Result<(), StoreError> {
         self.execute(
-            "insert into volunteer (id, name, joined_at) values (?1, ?2, ?3)
-             on conflict (id) do update set name = ?2, joined_at = ?3",
-            params![signed(volunteer.id.0), volunteer.name, stamp(volunteer.joined_at)],
+            "insert into volunteer
+                 (id, name, joined_at, merged_into, link, link_expires_at, recovery)
+             values (?1, ?2, ?3, ?4, ?5, ?6, ?7)
+             on conflict (id) do update set name = ?2, joined_at = ?3, merged_into = ?4,
+                 link = ?5, link_expires_at = ?6, recovery = ?7",
+            params![
+                signed(volunteer.id.0),
+                volunteer.name,
+                stamp(volunteer.joined_at),
+                volunteer.merged_into.map(|owner| signed(owner.0)),
+                volunteer.link.map(|(code, _)| code.0),
+                volunteer.link.map(|(_, expires_at)| stamp(expires_at)),
+                volunteer.recovery.map(|code| code.0),
+            ],
         )
     }
 

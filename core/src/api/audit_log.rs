@@ -77,6 +77,8 @@ pub fn describe(command: &Command) -> (String, Option<Key>) {
         | Command::Expire
         | Command::Assimilate(_)
         | Command::Forget(_)
+        | Command::SetCode(_)
+        | Command::Merge(_)
         | Command::Administer(_) => "ran a non-administrative command".to_owned(),
     };
     (description, None)

@@ -4,6 +4,7 @@
 use crate::account::invite::Invite;
 use crate::account::quota::Change;
 use crate::account::rank::Rank;
+pub use crate::api::linking::{Merge, SetCode};
 pub use crate::api::submit::{Expand, Expansion, ReuseMode, Submit, SubmitOptions};
 use crate::base::address_block::AddressBlock;
 use crate::base::digest::Digest;
@@ -94,6 +95,10 @@ pub enum Command {
     IndexResults(IndexResults),
     /// Gives a deferred stage its units.
     Expand(Box<Expand>),
+    /// Creates or revokes a code of a volunteer's account.
+    SetCode(SetCode),
+    /// Merges two accounts of one person.
+    Merge(Merge),
 }
 
 /// A change of a job's [`Expiry`](crate::job::Expiry).
@@ -116,7 +121,7 @@ pub struct Enrol {
     pub block: Option<AddressBlock>,
     /// The host's current capabilities.
     pub capabilities: Capabilities,
-    /// The digest of its invite's secret; not needed by a host that is already enrolled.
+    /// The digest of its invite's secret, or of an account's code. An enrolled host needs none.
     pub token: Option<Digest>,
     /// The key of the host whose data folder was copied to this machine. That key vouches for the
     /// new host, which joins under the same volunteer.

@@ -7,6 +7,7 @@ use crate::base::id::{HostId, JobId, ReplicaId, UnitId};
 use crate::base::key::Key;
 use crate::base::plural::units;
 use crate::base::time::Span;
+use crate::host::linked::LINKED_MAX;
 use crate::job::requirement::{Kind, Misfit};
 use crate::unit::replica::OutputError;
 
@@ -226,7 +227,7 @@ pub enum Refusal {
     #[error("an invite is needed to join; ask the grid's operator for one")]
     InviteNeeded,
     /// No invite has this token.
-    #[error("the coordinator does not recognise this invite")]
+    #[error("the coordinator does not recognise this invite; it may be used up or revoked")]
     UnknownInvite,
     /// The invite has expired.
     #[error("this invite has expired; ask for a new one")]
@@ -269,6 +270,49 @@ pub enum Refusal {
         /// The maximum number of open jobs.
         max: usize,
     },
+    /// A host cannot be linked, or two accounts cannot be merged.
+    #[error("{0}")]
+    Link(LinkError),
+    /// A host's ban extends to the other hosts of its account.
+    #[error(
+        "host {host} gets no work, because host {banned} of the same account is banned for \
+         wrong results; ask the grid's operator"
+    )]
+    AccountBanned {
+        /// The host that gets no work.
+        host: HostId,
+        /// The host that was banned.
+        banned: HostId,
+    },
+}
+
+/// The reason why an account cannot grow.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum LinkError {
+    /// No account has this code.
+    #[error("this link or recovery code is not valid: it was used, replaced or revoked")]
+    UnknownCode,
+    /// The link is too old.
+    #[error("this link has expired; create a new one on your page of the project's website")]
+    Expired,
+    /// A host of the account is, or was until it was erased, suspended or revoked.
+    #[error(
+        "no computer can be added or merged while one in the account is suspended or revoked; \
+         ask the grid's operator"
+    )]
+    Blocked,
+    /// The account has too many hosts.
+    #[error("an account can have at most {LINKED_MAX} computers; remove some first")]
+    Full,
+    /// Too many hosts were added recently.
+    #[error("too many computers were added to this account within an hour; try again later")]
+    TooFast,
+    /// The code belongs to the caller's own account.
+    #[error("this code belongs to the account that you are signed in to")]
+    SameAccount,
+    /// A dispute counts the accounts as independent.
+    #[error("one of these computers is checking a disputed result; try again in a few minutes")]
+    InDispute,
 }
 
 /// Explains why fewer volunteers count than have joined, if that is the case.

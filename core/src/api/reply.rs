@@ -4,7 +4,7 @@ use crate::account::quota::Quota;
 use crate::api::refusal::Refusal;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, JobId, ReplicaId, UnitId, VolunteerId};
-use crate::base::time::Timestamp;
+use crate::base::time::{Span, Timestamp};
 use crate::host::lease::Replay;
 use crate::job::raised_limits::RaisedLimits;
 use crate::schedule::forecast::Forecast;
@@ -33,8 +33,8 @@ pub enum Reply {
         /// False if the same manifest had been submitted before.
         is_new: bool,
     },
-    /// Acknowledges `Come`, `Go`, `Pause`, `MarkExpiry`, `Repair`, `Discard`, `IndexResults` and
-    /// `Expand`.
+    /// Acknowledges `Come`, `Go`, `Pause`, `MarkExpiry`, `Repair`, `Discard`, `IndexResults`,
+    /// `Expand`, `SetCode` and `Merge`.
     Noted,
     /// Reply to `DefineWorkflow`: the job whose id identifies the workflow.
     WorkflowDefined(JobId),
@@ -140,6 +140,8 @@ pub struct LeaseGrant {
     pub raised: RaisedLimits,
     /// For a dependent unit: the digest of the inputs from its predecessors.
     pub inputs: Option<Digest>,
+    /// The CPU time that the unit should take on this host, judging by the job's work counts.
+    pub expected_cpu: Option<Span>,
 }
 
 /// The reason why a host gets no work.

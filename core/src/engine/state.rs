@@ -7,4 +7,5 @@ pub(super) mod context;
 pub(super) mod effects;
 pub(super) mod grant;
 pub(super) mod outcome;
+pub(super) mod owner;
 pub(super) mod rows;

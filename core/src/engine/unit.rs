@@ -4,6 +4,7 @@ pub(super) mod advance;
 pub(super) mod blame;
 pub(super) mod dispute;
 pub(super) mod dispute_questions;
+pub(super) mod duplicates;
 pub(super) mod equivocation;
 pub(super) mod late;
 pub(super) mod payment;

@@ -92,7 +92,7 @@ impl Candidates {
 
 /// Whether the host's volunteer has a replica of the unit, on any host.
 fn has_volunteer(unit: &WorkUnit, host: &Host) -> bool {
-    unit.attempts().any(|replica| replica.volunteer == host.volunteer)
+    unit.attempts().any(|replica| host.belongs_to(replica.volunteer))
 }
 
 impl fmt::Display for Candidates {

@@ -20,8 +20,8 @@ pub struct DataExport {
 /// Reads the data stored about the host with this key, if it exists.
 pub(super) fn read(store: &dyn Store, key: &Key) -> Result<Option<DataExport>, StoreError> {
     let Some(host) = store.host_by_key(key)? else { return Ok(None) };
-    let missing = || StoreError::Missing { what: format!("volunteer {}", host.volunteer) };
-    let volunteer = store.volunteer(host.volunteer)?.ok_or_else(missing)?;
+    let missing = || StoreError::Missing { what: format!("volunteer {}", host.owner()) };
+    let volunteer = store.volunteer(host.owner())?.ok_or_else(missing)?;
     let has_contradicted = store.evidence(host.id)?.is_some();
     Ok(Some(DataExport { host, volunteer, has_contradicted }))
 }

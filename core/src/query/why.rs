@@ -317,6 +317,9 @@ fn explain_host(store: &dyn Store, host: &Host, now: Timestamp) -> Result<String
             "host {id} is suspended: {invalid} of its results disagreed with other hosts"
         ));
     }
+    if let Some(other) = host.banned_sibling() {
+        return Ok(format!("host {id} gets no work: host {other} of the same account is banned"));
+    }
     if leases.len() >= LEASES_PER_HOST_MAX {
         let idle = Idle::LeasesFull { held: leases.len() };
         return Ok(format!("host {id} gets no more work: {idle}"));

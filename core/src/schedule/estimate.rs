@@ -9,14 +9,16 @@
 
 mod lengths;
 mod log;
+pub(crate) mod pace;
 
 use std::collections::BTreeMap;
 
 use self::lengths::Lengths;
 use self::log::{DOUBLE, Log};
+use self::pace::Pace;
 use crate::base::id::{HostId, JobId};
 use crate::base::limits::JOBS_OPEN_MAX;
-use crate::base::time::Span;
+use crate::base::time::{Span, Timestamp};
 use crate::job::Job;
 use crate::job::shape::Band;
 use crate::unit::replica::Usage;
@@ -54,6 +56,7 @@ struct JobStats {
     lengths: Lengths,
     /// Microseconds per unit of work count.
     speed: Log,
+    pace: Pace,
 }
 
 /// A host's run time relative to other hosts.
@@ -72,6 +75,7 @@ impl Estimates {
         let initial = || JobStats {
             lengths: Lengths::new(&job.shape),
             speed: elapsed.over(work).over(slowdown.factor),
+            pace: Pace::default(),
         };
         let stats = self.jobs.entry(job.id).or_insert_with(initial);
         stats.lengths.record(index, work);
@@ -83,6 +87,27 @@ impl Estimates {
         if run >= MEASURED_MIN {
             self.update_slowdown(host, slowdown, error);
         }
+    }
+
+    /// Adds a report to the job's pace. It counts only after [`record`](Self::record) was called.
+    pub(crate) fn record_pace(&mut self, job: &Job, usage: Usage, now: Timestamp) {
+        let cpu_ms = usage.cpu_ms.min(job.policy.cpu_ms_max.0);
+        let wall_ms = usage.wall_ms.min(now.since(job.submitted_at).0);
+        if let Some(stats) = self.jobs.get_mut(&job.id) {
+            stats.pace.record(Usage { cpu_ms, wall_ms, work: usage.work.max(1), ..usage }, now);
+        }
+    }
+
+    pub(crate) fn pace(&self, job: JobId) -> Option<&Pace> {
+        self.jobs.get(&job).map(|stats| &stats.pace)
+    }
+
+    /// The unit's estimated work count. With `follows_trend`, costs keep rising or falling beyond
+    /// the parameters that have reports.
+    pub(crate) fn work(&self, job: JobId, index: u32, follows_trend: bool) -> u64 {
+        let Some(JobStats { lengths, .. }) = self.jobs.get(&job) else { return 0 };
+        let trend = if follows_trend { lengths.trend(index) } else { Log::default() };
+        lengths.estimate(index).times(trend).value()
     }
 
     fn update_slowdown(&mut self, host: HostId, previous: Slowdown, error: i32) {

@@ -14,6 +14,8 @@ use crate::job::requirement::Misfit;
 pub struct Forecast {
     /// The estimated remaining time, if it is known and the job is not blocked.
     pub left: Option<Span>,
+    /// The shortest and the longest likely time, if `left` is uncertain.
+    pub range: Option<(Span, Span)>,
     /// The reason why the job is blocked, if it is.
     pub waits: Option<Wait>,
 }
@@ -124,13 +126,20 @@ pub enum Wait {
     Copying,
 }
 
+impl From<Wait> for Forecast {
+    fn from(wait: Wait) -> Self {
+        Self { waits: Some(wait), ..Self::default() }
+    }
+}
+
 impl fmt::Display for Forecast {
     /// Formats a clause to append to a sentence about the job.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (&self.waits, self.left) {
-            (Some(wait), _) => write!(f, "; {wait}"),
-            (None, Some(remaining)) => write!(f, "; about {remaining} remaining"),
-            (None, None) => Ok(()),
+        match (&self.waits, self.left, self.range) {
+            (Some(wait), ..) => write!(f, "; {wait}"),
+            (None, Some(_), Some((min, max))) => write!(f, "; {min} to {max} remaining"),
+            (None, Some(remaining), None) => write!(f, "; about {remaining} remaining"),
+            (None, None, _) => Ok(()),
         }
     }
 }

@@ -301,6 +301,19 @@ impl HostTracker {
         replicas.filter(|pending| pending.replica.unit.job == job).map(|pending| pending.left).max()
     }
 
+    /// The leased replicas of a job, each with its host and the time for which it has run.
+    pub(crate) fn leases_of(
+        &self,
+        job: JobId,
+        now: Timestamp,
+    ) -> impl Iterator<Item = (HostId, ReplicaId, Span)> {
+        let holders = self.holders.iter().filter_map(|host| Some((*host, self.members.get(host)?)));
+        let leases = holders.flat_map(move |(host, member)| {
+            member.elapsed(now).map(move |(replica, elapsed)| (host, replica, elapsed))
+        });
+        leases.filter(move |(_, replica, _)| replica.unit.job == job)
+    }
+
     /// The hosts that hold a lease of the job.
     pub fn holders(&self, job: JobId, now: Timestamp) -> BTreeSet<HostId> {
         let replicas = self.members.iter().flat_map(|(host, member)| member.pending(*host, now));

@@ -31,8 +31,9 @@ impl WorkUnit {
         if self.raised_limits().fits(&host.capabilities).is_err() {
             return Eligibility::Barred;
         }
-        let after = |last| self.eligibility_after(last, host);
-        self.chains_of(host.party()).map(after).max().unwrap_or(Eligibility::New)
+        let own = self.attempts().filter(|replica| host.shares_party_with(replica));
+        let ends = own.filter_map(|replica| self.chain(replica).last());
+        ends.map(|last| self.eligibility_after(last, host)).max().unwrap_or(Eligibility::New)
     }
 
     /// The eligibility that results from one chain to which the host's party contributed.

@@ -35,7 +35,13 @@ impl Host {
     /// The host's party at its current address.
     #[must_use]
     pub fn party(&self) -> Party {
-        Party { volunteer: self.volunteer, block: self.block }
+        Party { volunteer: self.owner(), block: self.block }
+    }
+
+    /// Whether the replica's vote is this host's party's, even if it predates a merge.
+    #[must_use]
+    pub fn shares_party_with(&self, replica: &Replica) -> bool {
+        self.belongs_to(replica.volunteer) || self.party().shares_block_with(replica.party())
     }
 }
 
@@ -62,7 +68,7 @@ pub struct Parties {
 impl Parties {
     /// Adds a host.
     pub fn add(&mut self, host: &Host) {
-        self.volunteers.insert(host.volunteer);
+        self.volunteers.insert(host.owner());
         match host.block {
             Some(block) => self.blocks.insert(block),
             None => self.private_hosts.insert(host.id),

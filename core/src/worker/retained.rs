@@ -98,6 +98,7 @@ mod tests {
     fn grant(resume: Option<u8>) -> LeaseGrant {
         LeaseGrant {
             inputs: None,
+            expected_cpu: None,
             replica: JobId(1).unit(7).replica(0),
             deadline_at: Timestamp(1),
             hard_deadline_at: Timestamp(1),

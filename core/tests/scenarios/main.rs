@@ -27,6 +27,7 @@ mod host_errors;
 mod joining;
 mod lease_sizing;
 mod lifecycle;
+mod linking;
 mod locality;
 mod machine_limits;
 mod pardon;

@@ -18,7 +18,7 @@ fn pardon(grid: &mut Grid, host: HostId, reason: &str) -> Reply {
 }
 
 /// Gets a host suspended with three different wrong results, as faulty memory would.
-fn suspend(grid: &mut Grid, host: HostId, others: [HostId; 2]) {
+pub(crate) fn suspend(grid: &mut Grid, host: HostId, others: [HostId; 2]) {
     for text in ["x", "y", "z"] {
         grid.job(1, quorum_of(2));
         grid.compute(host, text);

@@ -8,11 +8,11 @@ use manyhands_core::account::quota::{Change, Quota, Reached};
 use manyhands_core::account::rank::Rank;
 use manyhands_core::api::command::{
     Adjust, Administer, Admit, Allot, Appoint, Cancel, Claim, Command, Delete, Enrol, Expand,
-    Expansion, ExpiryMark, Extend, Forget, Outcome, Pardon, Renew, Renewal, ReplicaReport, Report,
-    Request, Retry, ReuseMode, Revoke, Signed, Submit, SubmitOptions,
+    Expansion, ExpiryMark, Extend, Forget, Merge, Outcome, Pardon, Renew, Renewal, ReplicaReport,
+    Report, Request, Retry, ReuseMode, Revoke, SetCode, Signed, Submit, SubmitOptions,
 };
 use manyhands_core::api::effect::Effect;
-use manyhands_core::api::refusal::Refusal;
+use manyhands_core::api::refusal::{LinkError, Refusal};
 use manyhands_core::api::reply::{
     Assimilated, Claimed, Idle, LeaseGrant, Leased, Renewed, Reply, Reported, Roster,
 };
@@ -24,6 +24,7 @@ use manyhands_core::base::path::PathError;
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::host::lease::Replay;
+use manyhands_core::host::volunteer::CodeKind;
 use manyhands_core::job::ReuseCursor;
 use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_core::job::requirement::{Capabilities, Kind, Misfit};
@@ -131,7 +132,8 @@ layouts! {
         Leased { leases, manifests, idle, is_served, is_busy }
         Roster { connected, absent }
         Claimed { leased, taken } // `taken`: units whose claim was rejected
-        LeaseGrant { replica, deadline_at, hard_deadline_at, resume_from, replay, raised, inputs }
+        LeaseGrant { replica, deadline_at, hard_deadline_at, resume_from, replay, raised, inputs,
+            expected_cpu }
         Invite { token, role, uses_left, expires_at }
         Quota { share, jobs_max, units_max, stored_bytes_max }
         UnitId { job, index }
@@ -143,7 +145,9 @@ layouts! {
         Capabilities { slots, memory_bytes, profiles, isa, os, version, applies_raised_limits }
         CopyResults { job, from, until, pairs }
         DefineWorkflow { by, stages, name }
-        Forecast { left, waits }
+        Forecast { left, range, waits }
+        SetCode { by, kind, code, invite }
+        Merge { by, code }
         Presence { host, slots, gives_back } // `gives_back`: returns recalled leases
         Proof { signature, path }
         Usage { cpu_ms, wall_ms, memory_bytes_peak, work, steps, ignored_seed, had_enough_memory }
@@ -157,7 +161,7 @@ layouts! {
             Discard(a), Adjust(a), Come(a), Go(a), Foresee(a), Request(a), Claim(a), Renew(a),
             Report(a), Expire, Assimilate(a), Cancel(a), Retry(a), Delete(a), MarkExpiry(a, b),
             Repair(a), Pardon(a), Forget(a), Allot(a), Appoint(a), Revoke(a), Pause(a), Roster,
-            Administer(a), IndexResults(a), Expand(a),
+            Administer(a), IndexResults(a), Expand(a), SetCode(a), Merge(a),
         }
         ReuseMode { Job, Units, Fresh, }
         Expansion { Job(a), Empty, Failed(a), }
@@ -208,8 +212,10 @@ layouts! {
             OutputTwice { replica, name }, NoCheckpoints { replica, kind }, InviteNeeded,
             UnknownInvite, InviteExpired, InviteUsedUp, InviteForOther(a), NotAdmitted(a),
             NotSubmitter(a), TooFewVolunteers { needed, present, volunteers }, UnknownScientist(a),
-            Reached(a), TooManyJobs { max },
+            Reached(a), TooManyJobs { max }, Link(a), AccountBanned { host, banned },
         }
+        LinkError { UnknownCode, Expired, Blocked, Full, TooFast, SameAccount, InDispute, }
+        CodeKind { Link, Recovery, }
         Role { Host { volunteer }, Scientist, }
         Change { Share(a), JobsMax(a), UnitsMax(a), StoredBytesMax(a), }
         // The quota that was reached.

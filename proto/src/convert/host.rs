@@ -92,7 +92,7 @@ impl From<Host> for v1::Host {
         Self {
             id: host.id.0,
             nickname: host.shown_name().to_owned(),
-            volunteer: host.volunteer.0,
+            volunteer: host.owner().0,
             capabilities: Some(Arc::unwrap_or_clone(host.capabilities).into()),
             connected: false,
             suspended,

@@ -70,6 +70,8 @@ impl From<Job> for v1::Job {
         let seed_dependent = job.counts.done.saturating_sub(job.reuse.results);
         Self {
             units: Some(job.visible_counts().into()),
+            left_min_ms: None,
+            left_max_ms: None,
             is_header: job.is_header(),
             is_updating: job.is_updating(),
             is_deferred: job.workflow.deferral.is_some(),

@@ -21,6 +21,7 @@ use crate::errno::Fault;
 use crate::failure::{AppErrorKind, HostError, HostErrorKind, Trap};
 use crate::host::HostState;
 use crate::outcome::{RunReport, Usage};
+use crate::preview::Preview;
 use crate::termination::Termination;
 use crate::unit::Unit;
 use crate::wasi::calls::dispatch;
@@ -179,6 +180,11 @@ impl<I: Instance> Run<I> {
     /// The progress that the guest last reported, in parts per million.
     pub fn progress_ppm(&self) -> u32 {
         self.host.progress_ppm
+    }
+
+    /// Takes the picture of its state that the guest has offered since the last call, if any.
+    pub fn take_preview(&mut self) -> Option<Preview> {
+        self.host.preview.take()
     }
 
     /// The warm state that the next unit may start from.

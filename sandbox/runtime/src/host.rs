@@ -14,6 +14,7 @@ use crate::failure::{HostError, HostErrorKind, Limit};
 use crate::files::{Files, NodeId};
 use crate::log::Log;
 use crate::outcome::Output;
+use crate::preview::Preview;
 use crate::random::Random;
 use crate::unit::{GuestEnvironment, LOG_BYTES_MAX, Limits, Unit, WARM_UP_SEED};
 
@@ -59,6 +60,8 @@ pub(crate) struct HostState {
     pub(crate) stdout: Vec<u8>,
     pub(crate) log: Log,
     pub(crate) progress_ppm: u32,
+    /// The newest preview that the driver has not taken. Not in checkpoints.
+    pub(crate) preview: Option<Preview>,
     /// The first files, by name, that are not returned. Not in checkpoints.
     pub(crate) discarded_files: Vec<String>,
     /// Whether the memory limit refused an allocation. Not in checkpoints.
@@ -96,6 +99,7 @@ impl HostState {
             stdout: Vec::new(),
             log: Log::new(unit.limits.log_bytes.min(LOG_BYTES_MAX)),
             progress_ppm: 0,
+            preview: None,
             args: unit.args,
             stdin: unit.stdin,
             limits: unit.limits,

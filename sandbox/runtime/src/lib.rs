@@ -26,6 +26,7 @@ mod log;
 #[cfg(not(target_family = "wasm"))]
 mod native;
 mod outcome;
+mod preview;
 mod random;
 #[cfg(not(target_family = "wasm"))]
 pub mod sealed;
@@ -49,6 +50,7 @@ pub use self::native::{
     warm_image_id as identify,
 };
 pub use self::outcome::{Content, Halted, Outcome, Output, RunReport, Usage};
+pub use self::preview::Preview;
 pub use self::unit::{
     ARGS_BYTES_MAX, ARGS_MAX, FILE_BYTES_MAX, FILES_MAX, GuestEnvironment, INPUTS_MAX, Input,
     LOG_BYTES_MAX, Limits, MEMORY_BYTES_MAX, Unit, UnitError, environment,

@@ -25,6 +25,9 @@ pub struct JobRow {
     pub disputes: Option<DisputeFacts>,
     /// Estimated remaining time; null if it is unknown or the job is blocked.
     pub left_ms: Option<u64>,
+    /// The lower and upper bound of `left_ms`, if it is uncertain.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub left_range_ms: Option<(u64, u64)>,
     /// The reason that the job is blocked, if any.
     pub waits_for: Option<String>,
     /// When the job and its results will be deleted; null if unknown.
@@ -154,6 +157,7 @@ impl From<v1::Job> for JobRow {
             submitter: hex(&job.submitter),
             disputes: job.disputes.map(dispute_facts),
             left_ms: job.left_ms,
+            left_range_ms: job.left_min_ms.zip(job.left_max_ms),
             waits_for: Some(job.waits_for).filter(|wait| !wait.is_empty()),
             kept_until_ms: job.kept_until_ms,
             warnings: job.warnings.clone(),

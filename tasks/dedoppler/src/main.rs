@@ -26,6 +26,7 @@ fn run(arguments: &Arguments) -> Result<(), Box<dyn Error>> {
         .map_err(|error| format!("cannot read {}: {error}", arguments.file))?;
     let observation = Filterbank::parse(&bytes)?;
     let plane = flatten(&observation.samples);
+    picture::preview(&plane);
     let search = Search::run(&plane, &observation.header, arguments.max_drift_hz_s)?;
     let hits = hits::find(&plane, &search, arguments.snr_min);
 

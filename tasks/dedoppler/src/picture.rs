@@ -9,6 +9,7 @@ mod scene;
 mod spectrum;
 mod waterfall;
 
+pub use self::waterfall::preview;
 pub use canvas::Canvas;
 use layout::Layout;
 use scene::Scene;

@@ -86,6 +86,11 @@ impl ContactMap {
         self.residues
     }
 
+    /// The residues that are in contact, counted from 0, with the lower one first.
+    pub fn pairs(&self) -> impl Iterator<Item = (u32, u32)> {
+        self.pairs.keys().copied()
+    }
+
     /// The atom pairs among residues `start..end`, counted from 0.
     #[must_use]
     pub fn within(&self, start: u32, end: u32) -> u32 {

@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use fold::chain::{Chain, SIDE};
 use fold::contacts::ContactMap;
 use fold::exact::DensityOfStates;
 use fold::model::{Model, TEMPERATURES};
@@ -16,6 +17,9 @@ const USAGE: &str = "usage:
   fold start CONTACTS MOVES TEMPERATURE TRAJECTORY    writes state.txt
   fold continue CONTACTS MOVES STATE                  writes state.txt
   fold analyse CONTACTS FOLDER                        writes folded.csv, free-energy.csv, fold.svg";
+
+/// The moves between two pictures for the volunteer: about a fifth of a second.
+const PREVIEW_MOVES: u64 = 10_000_000;
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
@@ -58,8 +62,15 @@ fn run(arguments: &[&str]) -> Result<()> {
 fn simulate(contacts: &str, moves: &str, state: &State) -> Result<()> {
     let valid = moves.parse().ok().filter(|moves| *moves > 0);
     let moves = valid.ok_or_else(|| format!("MOVES is {moves:?}; give a whole number above 0"))?;
-    let model = Model::new(&read(contacts, ContactMap::parse)?);
-    write("state.txt", &trajectory::advance(&model, state, moves).to_string())
+    let map = read(contacts, ContactMap::parse)?;
+    let (model, mut chain) = (Model::new(&map), Chain::new(&map));
+    let show = |native| {
+        let pixels = chain.draw(native);
+        let pixel = |x, y| pixels[usize::from(y) * usize::from(SIDE) + usize::from(x)];
+        manyhands_task::preview(SIDE, SIDE, pixel);
+    };
+    let state = trajectory::advance_observed(&model, state, (moves, PREVIEW_MOVES), show);
+    write("state.txt", &state.to_string())
 }
 
 fn analyse(contacts: &str, folder: &str) -> Result<()> {

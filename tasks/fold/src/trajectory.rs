@@ -36,6 +36,24 @@ pub fn advance(model: &Model, state: &State, moves: u64) -> State {
     State { generation, native, random: rng.get_seed(), histogram, ..*state }
 }
 
+/// Like [`advance`], and calls `observe` with the native residues before every `interval` moves.
+#[must_use]
+pub fn advance_observed(
+    model: &Model,
+    state: &State,
+    (moves, interval): (u64, u64),
+    mut observe: impl FnMut(u128),
+) -> State {
+    let (mut current, mut histogram, mut left) = (state.clone(), [0; BINS], moves);
+    while left > 0 {
+        observe(current.native);
+        current = advance(model, &current, left.min(interval));
+        histogram.iter_mut().zip(current.histogram).for_each(|(sum, count)| *sum += count);
+        left = left.saturating_sub(interval);
+    }
+    State { generation: state.generation.saturating_add(1), histogram, ..current }
+}
+
 /// The bounds of the native segment that residue `at` is in when it is native.
 fn segment_around(native: u128, at: usize) -> (usize, usize) {
     let native = native | 1 << at;
@@ -47,6 +65,15 @@ fn segment_around(native: u128, at: usize) -> (usize, usize) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::contacts::ContactMap;
+
+    #[test]
+    fn observing_does_not_change_the_generation() {
+        let model = Model::new(&ContactMap::parse(include_str!("../villin.txt")).unwrap());
+        let (state, mut calls) = (State::unfolded(0.9, 1), 0);
+        let observed = advance_observed(&model, &state, (10_000, 3_000), |_| calls += 1);
+        assert_eq!((observed, calls), (advance(&model, &state, 10_000), 4));
+    }
 
     #[test]
     fn segment_ends_at_disordered_residues_and_chain_ends() {

@@ -42,7 +42,8 @@
 //! - its parameters, as [`Parameters`];
 //! - its inputs, read-only files under `/in` (see [`read_input`]);
 //! - its outputs, files under `/out` (see [`write_output`]) and standard output;
-//! - a log, standard error, which has a size limit and is not compared between machines.
+//! - a log, standard error, which has a size limit and is not compared between machines;
+//! - a picture of its state for the volunteer (see [`preview`]).
 //!
 //! There is no network, and clocks and random numbers are deterministic. Results are verified by
 //! comparison, so two runs with the same parameters and inputs must produce the same bytes.
@@ -56,12 +57,14 @@ mod artefact;
 mod driver;
 mod failure;
 mod parameters;
+mod preview;
 mod progress;
 
 pub use artefact::{read_input, write_output};
 pub use driver::{Driver, Step, StepProgram, run};
 pub use failure::Failure;
 pub use parameters::Parameters;
+pub use preview::preview;
 pub use progress::progress;
 
 /// Exports a [`StepProgram`] as the step program of this module.

@@ -28,7 +28,7 @@ pub const ATTACKS: &[Entry] = entries!(
     "attack":
     "faulty" "bad-engine"
     "independent" "seldom" "pairs" "ring" "talkers" "bursters" "poisoners" "traitors"
-    "whitewashers" "sybils" "adaptive" "careful"
+    "whitewashers" "linkers" "sybils" "adaptive" "careful"
     "rack" "sybil-rack" "tabs"
     "disputed" "hiding" "contradicting" "bribed-judges"
     "self-choosers" "choosers"

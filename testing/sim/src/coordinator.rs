@@ -5,6 +5,7 @@
 //! simulation, whereas its `HostId` is assigned by the engine and changes with its identity.
 
 mod commands;
+mod linking;
 mod offer;
 mod receive;
 

@@ -118,6 +118,12 @@ enum Command {
         #[arg(long)]
         only: Option<String>,
     },
+    /// Measure how often a job's estimated remaining time is within a factor of two.
+    Estimates {
+        /// Number of runs per workload, each with its own seed.
+        #[arg(long, default_value_t = 3)]
+        seeds: u32,
+    },
     /// Compare the completion time of chains of dependent units, submitted as one job or as one job
     /// per generation.
     Generations {
@@ -183,6 +189,7 @@ fn execute(command: Command) -> Result<String, Box<dyn Error>> {
             swarm::table(peers_max, only.as_deref(), seed)?.to_string()
         }
         Command::Tail { seeds, only } => tail::table(seeds, only.as_deref())?.to_string(),
+        Command::Estimates { seeds } => tail::estimates::figures(seeds)?,
         Command::Generations { trajectories, generations, hosts, seed } => {
             tail::generations::Study { trajectories, generations, hosts }.figures(seed)?
         }

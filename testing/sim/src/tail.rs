@@ -5,6 +5,7 @@
 
 mod bound;
 mod display;
+pub mod estimates;
 pub mod generations;
 mod outcome;
 mod policy;

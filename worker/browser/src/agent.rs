@@ -108,6 +108,7 @@ impl Agent {
                 self.protocol.handle(Event::Drain, now);
                 self.slots.stop_all(now);
             }
+            "login" => self.tasks.log_in(),
             "tick" => {}
             _ => self.slots.on_message(message, &mut self.protocol, now),
         }
@@ -116,7 +117,7 @@ impl Agent {
         let is_delivered = self.protocol.is_delivered() || !self.link.is_attached();
         let has_stopped = self.stops_at.is_some_and(|at| now >= at || is_idle && is_delivered);
         if is_tick || has_stopped {
-            let status = self.status.json(&self.protocol, &self.link, &self.slots);
+            let status = self.status.json(&self.protocol, &self.link, &self.slots, now);
             self.io.send(Envelope::new("status", 0, &status, Vec::new()));
         }
         if has_stopped {
@@ -193,6 +194,9 @@ impl Agent {
                 }
                 Completion::Task(id, result) => {
                     self.protocol.handle(Event::Finished(id, result), now)
+                }
+                Completion::Login(link) => {
+                    self.io.send(Envelope::new("login", 0, &link.unwrap_or_default(), Vec::new()));
                 }
                 Completion::Totals(host) => self.status.set_totals(host),
             }

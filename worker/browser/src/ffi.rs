@@ -111,6 +111,9 @@ extern "C" fn call(
 ) -> i32 {
     let result =
         SLOT.with_borrow_mut(|slot| slot.run()?.call(import, &[a, b, c, d, e, f, g, h, i]));
+    if let Some(preview) = SLOT.with_borrow_mut(|slot| slot.run()?.take_preview()) {
+        send(vec![Envelope::new("preview", 0, "", preview.into_bytes())]);
+    }
     result.map_or(-1, u32::cast_signed)
 }
 

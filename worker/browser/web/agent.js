@@ -150,7 +150,8 @@ class Agent {
     const { number, text, body } = request;
     /** @type {(message: Envelope) => void} A killed slot's last messages are dropped. */
     const receive = (message) => {
-      if (this.#slots.get(number) === worker) this.deliver({ ...message, number });
+      if (message.topic === "preview") self.postMessage(message);
+      else if (this.#slots.get(number) === worker) this.deliver({ ...message, number });
     };
     const worker = this.#slots.get(number) ?? startSlot(receive);
     this.#slots.set(number, worker);

@@ -14,7 +14,10 @@ const find = (selector, parent = document) => parent.querySelector(selector);
 
 /** @type {HTMLSelectElement} */
 const cores = find("#cores");
-const format = new Intl.NumberFormat(document.documentElement.lang, { maximumFractionDigits: 6 });
+const format = new Intl.NumberFormat(document.documentElement.lang, { maximumFractionDigits: 0 });
+const creditFormat = new Intl.NumberFormat(document.documentElement.lang, {
+  maximumSignificantDigits: 2, maximumFractionDigits: 0, ...{ roundingPriority: "morePrecision" },
+});
 
 /** Whether the visitor has asked this tab to compute. */
 let isEnabled = false;
@@ -37,6 +40,7 @@ function showState(state, problem = null) {
   const hadFocus = document.activeElement === toHide;
   [toHide.hidden, toShow.hidden] = [true, false];
   if (hadFocus) toShow.focus();
+  protectFromLinks();
   find("#problem").hidden = !problem;
   find("#problem samp").textContent = problem;
 }
@@ -51,7 +55,7 @@ function showRuns(runs) {
     row.dataset.firstStep = firstStep;
     find(".job", row).textContent = job;
     find(".submitter", row).textContent = submitter;
-    // A program that reports no progress gets an indeterminate bar.
+    // Without a report or an estimate, the bar is indeterminate.
     if (ppm > 0) find("progress", row).value = ppm;
     else find("progress", row).removeAttribute("value");
   });
@@ -63,7 +67,25 @@ function showTotals({ computed, totals }) {
   find("#computed").textContent = format.format(computedBefore + computed);
   if (!totals) return;
   find("#verified").textContent = format.format(totals[0]);
-  find("#credit").textContent = format.format(totals[1] / 1e6);
+  find("#credit").textContent = creditFormat.format(totals[1] / 1e6);
+  find("#keep").hidden = totals[1] === 0;
+}
+
+/** @type {(bytes: Uint8Array) => void} Draws a width, a height and RGB pixels. */
+function showPreview(bytes) {
+  const [width, height] = [bytes[0] | (bytes[1] << 8), bytes[2] | (bytes[3] << 8)];
+  const image = new ImageData(width, height);
+  image.data.forEach((_, at) => (image.data[at] = at % 4 === 3 ? 255 : bytes[4 + at - (at >> 2)]));
+  const canvas = Object.assign(find("#preview"), { width, height, hidden: false });
+  canvas.getContext("2d").putImageData(image, 0, 0);
+}
+
+/** While the tab computes, the site's links open in another one, so that it is not closed. */
+function protectFromLinks() {
+  for (const link of document.querySelectorAll("header a, footer a")) {
+    if (isEnabled) link.setAttribute("target", "_blank");
+    else link.removeAttribute("target");
+  }
 }
 
 /**
@@ -90,13 +112,24 @@ function runAgent(handle) {
     showState("pausing");
     send("pause");
   };
+  /** @type {Window | null} Opened by the click, since browsers block windows that open later. */
+  let loginWindow = null;
+  find("#keep button").onclick = () => {
+    loginWindow = open();
+    send("login");
+  };
+  /** @type {(link: string) => void} */
+  const logIn = (link) =>
+    link ? (loginWindow ?? window).location.assign(link) : loginWindow?.close();
   send("start", Number(cores.value));
   showState("connecting");
   return new Promise((resolve, reject) => {
     worker.onerror = ({ message }) => reject(message);
-    worker.onmessage = ({ data: { topic, number, text }, ports }) => {
+    worker.onmessage = ({ data: { topic, number, text, body }, ports }) => {
       if (topic === "spawn") return spawn(number, ports[0]);
       if (topic === "terminate") return slots.get(number)?.terminate(), slots.delete(number);
+      if (topic === "preview") return showPreview(body);
+      if (topic === "login") return logIn(text);
       if (topic !== "status") return topic === "paused" ? resolve(undefined) : reject(text);
       /** @type {Status} */
       const status = JSON.parse(text);
@@ -109,6 +142,7 @@ function runAgent(handle) {
     [worker, ...slots.values()].forEach((thread) => thread.terminate());
     computedBefore += computed;
     showRuns([]);
+    find("#keep").hidden = find("#preview").hidden = true;
   });
 }
 

@@ -55,6 +55,10 @@ export class Runtime {
     inbox.set(body);
     inbox.set(head, body.length);
     this.exports[receiver](body.length, BigInt(Math.floor(performance.now())));
+    return this.takeEmitted();
+  }
+
+  takeEmitted() {
     return this.#emitted.splice(0);
   }
 

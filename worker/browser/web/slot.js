@@ -13,10 +13,12 @@ const PARAMETERS_MAX = 9;
 
 /** How often the slot yields between steps, to receive messages and report progress. */
 const YIELD_MS = 250;
+const PREVIEW_MS = 1000;
 
 /** @type {Promise<Runtime> | undefined} */
 let loading;
 let isStopRequested = false;
+let nextPreviewAt = 0;
 
 /** @type {MessagePort} */
 let agent;
@@ -92,6 +94,7 @@ function imports(runtime, program, errors) {
         const args = new Array(PARAMETERS_MAX).fill(0n);
         params.forEach((arg, i) => (args[i] = BigInt(arg)));
         const errno = runtime.exports.call(index, ...args);
+        if (errno > 0) runtime.takeEmitted().forEach(forwardPreview);
         if (errno >= 0) return errno;
       } catch (error) {
         errors[errors.length] = error;
@@ -100,6 +103,13 @@ function imports(runtime, program, errors) {
     };
   });
   return modules;
+}
+
+/** @type {(preview: Envelope) => void} A guest's write of a preview always returns an error. */
+function forwardPreview(preview) {
+  if (performance.now() < nextPreviewAt) return;
+  nextPreviewAt = performance.now() + PREVIEW_MS;
+  agent.postMessage(preview);
 }
 
 /** @type {(error: unknown) => Envelope} */

@@ -8,6 +8,7 @@ use manyhands_console::browser;
 use manyhands_console::failure::Failure;
 use manyhands_console::secret::secret_parser;
 use manyhands_proto::invite::Invite;
+use manyhands_worker::Introduction;
 use manyhands_worker::config::Config;
 use manyhands_worker::consent::{ConsentMethod, project};
 use manyhands_worker::{ConsentPage, PageAction, PageView, add_project};
@@ -84,7 +85,7 @@ impl ConsentFlow<'_> {
         invite: Option<Invite>,
     ) -> Result<bool, Failure> {
         let mut question = match invite {
-            Some(invite) => Some(self.question(invite).await?),
+            Some(invite) => Some(self.question(invite, &page).await?),
             None => None,
         };
         while let Ok(Some((action, reply))) = timeout(ANSWER_TIME_MAX, page.next()).await {
@@ -93,7 +94,7 @@ impl ConsentFlow<'_> {
                 (PageAction::Agree, Some(question)) => Some(self.join(question).map(|()| true)),
                 (PageAction::Decline, _) => Some(Ok(false)),
                 (PageAction::Invite { text }, None) => {
-                    match self.parse_question(&text).await {
+                    match self.parse_question(&text, &page).await {
                         Ok(parsed) => question = Some(parsed),
                         Err(failure) => failure.message().clone_into(&mut error),
                     }
@@ -112,19 +113,23 @@ impl ConsentFlow<'_> {
         Ok(false)
     }
 
-    async fn parse_question(&self, text: &str) -> Result<Question, Failure> {
+    async fn parse_question(&self, text: &str, page: &ConsentPage) -> Result<Question, Failure> {
         let invite = text.parse::<Invite>().map_err(Failure::bad_input)?;
-        self.question(invite).await
+        self.question(invite, page).await
     }
 
-    async fn question(&self, invite: Invite) -> Result<Question, Failure> {
+    async fn question(&self, invite: Invite, page: &ConsentPage) -> Result<Question, Failure> {
         let mut raw = self.location.read()?;
         raw.join(vec![invite.clone()]);
         let config = Config::new(raw).map_err(Failure::bad_input)?;
         let slots = slot_program(&[])?;
         let (terms, text_digest) = consent::terms(&config, &invite, &slots, self.has_tray).await?;
         let (key, address) = (project(&invite), invite.endpoint().to_string());
-        let view = PageView::Question { place: address, key, terms };
+        let Introduction { name, job, picture } =
+            Introduction::fetch(&invite, &config.data_dir).await;
+        page.set_picture(picture);
+        let view =
+            PageView::Question { place: address, name, science: job.map(Box::new), key, terms };
         Ok(Question { invite, view, text_digest })
     }
 

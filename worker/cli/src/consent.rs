@@ -11,6 +11,7 @@ use manyhands_console::terminal::{Style, plain};
 use manyhands_console::{clock, prompt};
 use manyhands_core::base::time::Timestamp;
 use manyhands_proto::invite::Invite;
+use manyhands_worker::Introduction;
 use manyhands_worker::config::{Config, ProjectConfig};
 use manyhands_worker::consent::{ConsentMethod, ConsentState, Consents, Event, Record, project};
 use manyhands_worker::slots::Priority;
@@ -38,6 +39,17 @@ pub(super) fn skip_withdrawn(config: &mut Config, context: &Context) -> Result<(
         context.terminal.note(&format!("skipping {}: consent was withdrawn", project.name()));
     }
     Ok(())
+}
+
+/// Removes the projects whose consent was withdrawn while the worker ran. Returns whether there
+/// were any, and others remain.
+pub(super) fn drop_withdrawn(config: &mut Config) -> bool {
+    let Ok(consents) = read(&config.data_dir) else { return false };
+    let count = config.projects.len();
+    config
+        .projects
+        .retain(|it| !matches!(state(&consents, &it.invite), ConsentState::Withdrawn(_)));
+    (1..count).contains(&config.projects.len())
 }
 
 /// Whether the user can be prompted. Prompts go to stderr, so stdout may be redirected.
@@ -110,7 +122,8 @@ pub(super) async fn obtain(
         ConsentState::Given => Ok(None),
         ConsentState::Unknown if yes => Ok(Some(ConsentMethod::Flag)),
         _ if is_interactive() => {
-            prompt(&gather_facts(config, invite, slots, &consents.path()).await?, context)?;
+            let facts = gather_facts(config, invite, slots, &consents.path()).await?;
+            prompt(&facts, &Introduction::fetch(invite, &config.data_dir).await, context)?;
             Ok(Some(ConsentMethod::Asked)) // consent was given at the prompt
         }
         // `--yes` does not override a withdrawal, or an installed service would rejoin by itself.
@@ -145,10 +158,14 @@ async fn gather_facts(
     })
 }
 
-fn prompt(facts: &Facts, context: &Context) -> Result<(), Failure> {
-    let title =
-        Style::Strong.paint("Lend this machine? Please read before you agree.", context.terminal);
-    let question = format!("{title}\n{}Do you agree? [y/N] ", text::for_terminal(facts));
+fn prompt(facts: &Facts, project: &Introduction, context: &Context) -> Result<(), Failure> {
+    let to = if project.name.is_empty() { String::new() } else { format!(" to {}", project.name) };
+    let title = format!("Lend this machine{to}? Please read before you agree.");
+    let title = Style::Strong.paint(&title, context.terminal);
+    // The project's own words come first, so that they cannot push the terms off the screen.
+    let science = project.job.as_ref().map(|job| text::paragraph("The science", &job.to_string()));
+    let science = science.unwrap_or_default();
+    let question = format!("{science}{title}\n{}Do you agree? [y/N] ", text::for_terminal(facts));
     // Blocking is fine because nothing else runs yet. Ctrl-C exits.
     if prompt::confirm(&question)? {
         return Ok(());

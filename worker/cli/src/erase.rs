@@ -10,7 +10,7 @@ use manyhands_worker::personal_data::{CoordinatorLookup, DataExport, HostIdentit
 
 use super::personal_data::{DataArgs, MOVED_HINT, OpenFolder};
 use crate::context::Context;
-use crate::failure;
+use crate::{failure, running};
 
 /// Describes the data that a coordinator retains after anonymising a host.
 const RETAINED_ANONYMOUS: &str = "The coordinator retains, without a name: this host's number \
@@ -25,7 +25,8 @@ const RETAINED_IN_FULL: &str = "The coordinator retains this host's number, key,
 /// Erase this host's data, locally and at the coordinator
 ///
 /// The coordinator anonymises this host. Then the worker's data folder is removed, including the
-/// key, consent records, cache and unreported work.
+/// key, consent records, cache and unreported work. A running worker is stopped first. Erasing your
+/// last computer also erases your name and your recovery code.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands worker erase\n\n\
     Once its key is erased, this machine can only rejoin as a new host.")]
@@ -39,12 +40,13 @@ pub(crate) struct Erase {
 
 impl Erase {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let OpenFolder { path, folder, lookup } = self.data.open(context)?;
-        let export = folder.list().map_err(failure::data)?;
+        let OpenFolder { path, export, lookup } = self.data.open(context)?;
         if !self.yes {
             let notice = if lookup.is_some() { RETAINED_ANONYMOUS } else { RETAINED_IN_FULL };
             confirm(&export, notice, context)?;
         }
+        let folder = running::lock(&path, context).await?;
+        let export = folder.list().map_err(failure::data)?;
         let notice = match &lookup {
             Some(lookup) => erase_at_coordinators(&export, lookup, context).await?,
             None => Some(RETAINED_IN_FULL),
@@ -82,6 +84,9 @@ fn confirm(export: &DataExport, notice: &str, context: &Context) -> Result<(), F
         context.terminal.note(&format!("{:>12} bytes  {}", bytes, path.display()));
     }
     context.terminal.note(notice);
+    if notice == RETAINED_ANONYMOUS {
+        context.terminal.note("If this is your last computer, your account cannot be recovered.");
+    }
     if prompt::confirm("Permanently erase these files, including the key? [y/N] ")? {
         return Ok(());
     }

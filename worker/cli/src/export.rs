@@ -10,7 +10,6 @@ use serde::Serialize;
 
 use super::personal_data::{DataArgs, MOVED_HINT, OpenFolder};
 use crate::context::Context;
-use crate::failure;
 
 /// Print your data from the worker and its coordinators as JSON, except the secret key
 #[derive(Debug, Args)]
@@ -64,13 +63,15 @@ struct CoordinatorData {
     has_contradicted: bool,
     site_name: Option<String>,
     team: Option<String>,
+    /// The name of this computer on the volunteer's page.
+    computer_name: Option<String>,
+    is_in_statistics: bool,
 }
 
 impl Export {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let OpenFolder { path, folder, lookup } = self.data.open(context)?;
-        let DataExport { hosts, consents, leases, reports, sizes } =
-            folder.list().map_err(failure::data)?;
+        let OpenFolder { path, export, lookup } = self.data.open(context)?;
+        let DataExport { hosts, consents, leases, reports, sizes } = export;
         let mut entries = Vec::new();
         for host in hosts {
             entries.push(HostEntry::query(host, lookup.as_ref(), context).await);
@@ -131,6 +132,8 @@ impl From<v1::KeptReply> for CoordinatorData {
             has_contradicted: reply.has_contradicted,
             site_name: non_empty(reply.site_name),
             team: non_empty(reply.team),
+            computer_name: non_empty(reply.computer_name),
+            is_in_statistics: reply.is_listed,
         }
     }
 }

@@ -6,12 +6,15 @@ use clap::Args;
 use manyhands_console::failure::Failure;
 use manyhands_worker::config::RawConfig;
 use manyhands_worker::consent as consents;
+use manyhands_worker::consent::ConsentError;
+use manyhands_worker::{DataFolderError, joined_projects};
 
 use super::{consent, settings};
 use crate::context::Context;
 use crate::failure;
+use crate::running;
 
-/// Withdraw your consent, so that the worker does not start until you agree again
+/// Withdraw your consent: the worker stops, and does not start until you agree again
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands worker leave\n\n\
     The data folder is kept, including the key and the consent history.")]
@@ -28,7 +31,7 @@ pub(crate) struct Leave {
 }
 
 impl Leave {
-    pub(crate) fn run(self, context: &Context) -> Result<(), Failure> {
+    pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let raw = settings::read_config(self.config.as_deref())?;
         let data_dir = settings::data_dir(self.data, &raw, context)?;
         let mut consents = consent::read(&data_dir)?;
@@ -38,17 +41,30 @@ impl Leave {
         }
         let filter = self.project.as_ref();
         let is_selected = |key: &str| filter.is_none_or(|name| matches_project(key, name, &raw));
-        let projects =
-            consents.withdraw(is_selected, consent::withdrawal).map_err(failure::consent)?;
+        let projects = match consents.withdraw(is_selected, consent::withdrawal) {
+            Err(ConsentError::Home(DataFolderError::Busy(_))) => {
+                running::check_stoppable(&data_dir).await?;
+                let projects = consents.withdraw_unlocked(is_selected, consent::withdrawal);
+                let projects = projects.map_err(failure::consent)?;
+                // The worker starts again by itself if it has other projects.
+                running::stop(&data_dir, context).await;
+                projects
+            }
+            result => result.map_err(failure::consent)?,
+        };
         let record = consents.path();
         if projects.is_empty() {
             let message = format!("there is no consent to withdraw in {}", record.display());
             return context.terminal.line(&message);
         }
+        let known = [raw.invites(), joined_projects(&data_dir)].concat();
         for project in projects {
-            context
-                .terminal
-                .line(&format!("withdrew consent for the project with key {project}"))?;
+            let invite = known.iter().find(|invite| consents::project(invite) == project);
+            let name = match invite {
+                Some(invite) => format!("at {}", invite.endpoint()),
+                None => format!("with key {project}"),
+            };
+            context.terminal.line(&format!("withdrew consent for the project {name}"))?;
         }
         context.terminal.note(&format!("recorded in {}", record.display()));
         context.terminal.note("to remove an installed service, run `manyhands worker uninstall`");

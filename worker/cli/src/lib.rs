@@ -14,6 +14,8 @@ mod leave;
 mod page;
 mod peers;
 mod personal_data;
+mod remote;
+mod running;
 #[cfg(unix)]
 mod service;
 mod settings;

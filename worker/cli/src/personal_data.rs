@@ -6,7 +6,8 @@ use clap::Args;
 use manyhands_console::failure::Failure;
 use manyhands_console::secret::secret_parser;
 use manyhands_proto::invite::Invite;
-use manyhands_worker::personal_data::{CoordinatorLookup, Folder};
+use manyhands_worker::joined_projects;
+use manyhands_worker::personal_data::{CoordinatorLookup, DataExport, Folder};
 
 use super::settings;
 use crate::context::Context;
@@ -30,10 +31,10 @@ pub(super) struct DataArgs {
     here_only: bool,
 }
 
-/// A data folder, locked against use by a worker.
+/// A data folder and its contents. A worker may be running in it.
 pub(super) struct OpenFolder {
     pub(super) path: PathBuf,
-    pub(super) folder: Folder,
+    pub(super) export: DataExport,
     /// How to reach the coordinators; `None` with `--here-only`.
     pub(super) lookup: Option<CoordinatorLookup>,
 }
@@ -52,8 +53,11 @@ impl DataArgs {
         }
         settings::apply_proxy(&raw);
         raw.join(self.join.into_iter().collect());
-        let lookup = CoordinatorLookup { invites: raw.invites(), lan: raw.lan.unwrap_or(true) };
-        let folder = Folder::open(&path).map_err(failure::data)?;
-        Ok(OpenFolder { path, folder, lookup: (!self.here_only).then_some(lookup) })
+        let lookup = CoordinatorLookup {
+            invites: [raw.invites(), joined_projects(&path)].concat(),
+            lan: raw.lan.unwrap_or(true),
+        };
+        let export = Folder::peek(&path).map_err(failure::data)?;
+        Ok(OpenFolder { path, export, lookup: (!self.here_only).then_some(lookup) })
     }
 }

@@ -1,16 +1,21 @@
 //! `manyhands worker site`: signs the volunteer in to each project's website.
 
+use std::path::Path;
+
+use crate::{failure, settings};
 use clap::Args;
 use manyhands_console::browser;
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::plain;
 use manyhands_proto::site::is_link;
-use manyhands_worker::control::{self, Request, Snapshot};
+use manyhands_worker::control::{self, ControlError, Request, Snapshot};
+use manyhands_worker::joined_projects;
+use manyhands_worker::personal_data::{CoordinatorLookup, Folder};
 
 use crate::context::Context;
 use crate::control_command::WorkerSelector;
 
-/// Sign in to the project's website to see your verified work, badges, team and certificate
+/// Sign in to the project's website to see your work and your computers, or add another computer
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands worker site")]
 pub(crate) struct Site {
@@ -21,7 +26,10 @@ pub(crate) struct Site {
 impl Site {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let folder = self.worker.folder(context)?;
-        let snapshot = control::call(&folder, Request::Snapshot).await.map_err(Failure::failed)?;
+        let snapshot = match control::call(&folder, Request::Snapshot).await {
+            Err(ControlError::NoWorker(_)) => return sign_in_directly(&folder, context).await,
+            result => result.map_err(Failure::failed)?,
+        };
         let snapshot: Snapshot = serde_json::from_str(&snapshot).unwrap_or_default();
         let mut projects: Vec<usize> = snapshot.sites.iter().map(|site| site.number).collect();
         if projects.is_empty() {
@@ -38,4 +46,20 @@ impl Site {
         }
         result
     }
+}
+
+/// Asks the coordinators with the folder's keys, when no worker is running.
+async fn sign_in_directly(folder: &Path, context: &Context) -> Result<(), Failure> {
+    let raw = settings::read_folder_settings(folder).unwrap_or_default();
+    settings::apply_proxy(&raw);
+    let invites = [raw.invites(), joined_projects(folder)].concat();
+    let lookup = CoordinatorLookup { invites, lan: raw.lan.unwrap_or(true) };
+    let mut result = Ok(());
+    for host in Folder::peek(folder).map_err(failure::data)?.hosts {
+        match host.login_link(&lookup).await {
+            Ok(link) => browser::sign_in(context.terminal, &link)?,
+            Err(error) => result = Err(Failure::failed(plain(&error.to_string()))),
+        }
+    }
+    result
 }

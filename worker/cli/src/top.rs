@@ -95,6 +95,6 @@ async fn watch(
 
 /// The message to print after the user quits.
 fn exit_message(snapshot: Option<&Snapshot>) -> String {
-    let sentence = snapshot.map(|snapshot| snapshot.governor.sentence.as_str());
-    format!("the worker is still running: {}", plain(sentence.unwrap_or_default()))
+    let sentence = snapshot.map(Snapshot::state_line);
+    format!("the worker is still running: {}", plain(&sentence.unwrap_or_default()))
 }

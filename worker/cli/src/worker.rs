@@ -28,7 +28,7 @@ use crate::update::trial::{self, TrialOutcome};
 use crate::update::watch::UpdateChecker;
 #[cfg(windows)]
 use crate::windows;
-use crate::{add, consent, doctor, erase, export, install, leave, page, site};
+use crate::{add, consent, doctor, erase, export, install, leave, page, remote, site};
 
 /// Donate this machine's computing time to a grid
 ///
@@ -93,6 +93,7 @@ enum WorkerCommand {
     Doctor(doctor::Doctor),
     Page(page::Page),
     Site(site::Site),
+    Remote(remote::Remote),
     Leave(leave::Leave),
     Export(export::Export),
     Erase(erase::Erase),
@@ -111,8 +112,9 @@ impl Worker {
             Some(WorkerCommand::Doctor(doctor)) => Box::pin(doctor.run(context)).await,
             Some(WorkerCommand::Control(command)) => command.run(context).await,
             Some(WorkerCommand::Page(page)) => page.run(context).await,
-            Some(WorkerCommand::Site(site)) => site.run(context).await,
-            Some(WorkerCommand::Leave(leave)) => leave.run(context),
+            Some(WorkerCommand::Site(site)) => Box::pin(site.run(context)).await,
+            Some(WorkerCommand::Remote(remote)) => remote.run(context).await,
+            Some(WorkerCommand::Leave(leave)) => Box::pin(leave.run(context)).await,
             Some(WorkerCommand::Export(export)) => Box::pin(export.run(context)).await,
             Some(WorkerCommand::Erase(erase)) => Box::pin(erase.run(context)).await,
             Some(WorkerCommand::Install(install)) => Box::pin(install.run(context)).await,
@@ -145,9 +147,13 @@ impl Worker {
         }
         let mut signals = Signals::listen()?;
         loop {
-            let (config, slots) = (config.clone(), slots.clone());
-            let computing = compute(config, slots, updates.as_ref(), &mut signals, context);
-            let Some((installed, version)) = Box::pin(computing).await? else { return Ok(()) };
+            let computing =
+                compute(config.clone(), slots.clone(), updates.as_ref(), &mut signals, context);
+            let (installed, version) = match Box::pin(computing).await? {
+                Exit::Update(installed, version) => (installed, version),
+                Exit::Requested if consent::drop_withdrawn(&mut config) => continue,
+                Exit::Requested | Exit::Signalled => return Ok(()),
+            };
             match trial::run(&installed, &data, &mut signals).await? {
                 TrialOutcome::Works => {
                     context.terminal.note(&format!("updated to manyhands {version}; restarting"));
@@ -187,14 +193,22 @@ impl Worker {
     }
 }
 
-/// Runs the worker until it is stopped or an update is installed. Returns the update, if any.
+/// Why the worker has stopped.
+enum Exit {
+    /// It has finished, or a command such as `leave` has stopped it.
+    Requested,
+    Signalled,
+    Update(Installed, Version),
+}
+
+/// Runs the worker until it is stopped or an update is installed.
 async fn compute(
     config: Config,
     slots: SlotProgram,
     updates: Option<&UpdateChecker>,
     signals: &mut Signals,
     context: &Context,
-) -> Result<Option<(Installed, Version)>, Failure> {
+) -> Result<Exit, Failure> {
     let names = config.projects.iter().map(ProjectConfig::name).collect();
     let (status, status_receiver) = watch::channel(Status::default());
     let (stop_sender, stop_receiver) = watch::channel(Stop::Run);
@@ -220,13 +234,18 @@ async fn compute(
     let computing = async { task.join_all().await.into_iter().collect::<Result<(), _>>() };
     tokio::pin!(computing, stopping);
     tokio::select! {
-        result = &mut computing => result.map(|()| None).map_err(Failure::failed),
-        () = &mut stopping => Ok(None),
-        update = update => {
+        result = &mut computing => {
+            result.map_err(Failure::failed)?;
+            Ok(if *stop_sender.borrow() == Stop::Run { Exit::Requested } else { Exit::Signalled })
+        }
+        () = &mut stopping => Ok(Exit::Signalled),
+        (installed, version) = update => {
             stop_sender.send_replace(Stop::Drain);
             tokio::select! {
-                result = computing => result.map(|()| Some(update)).map_err(Failure::failed),
-                () = stopping => Ok(None),
+                result = computing => {
+                    result.map(|()| Exit::Update(installed, version)).map_err(Failure::failed)
+                }
+                () = stopping => Ok(Exit::Signalled),
             }
         }
     }

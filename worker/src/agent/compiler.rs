@@ -245,7 +245,10 @@ impl CompilerTask {
                 Some(SlotEvent::Progress { cpu_ms, .. }) => self.publish_progress(module, cpu_ms),
                 Some(SlotEvent::Ended(report)) => return self.on_finished(module, report).await,
                 Some(SlotEvent::Killed) => return Err(killed()),
-                Some(SlotEvent::Started { .. } | SlotEvent::Checkpointed(_)) | None => {}
+                Some(
+                    SlotEvent::Started { .. } | SlotEvent::Preview(_) | SlotEvent::Checkpointed(_),
+                )
+                | None => {}
             }
         }
     }

@@ -39,7 +39,7 @@ impl Agent {
     }
 
     /// The worker's current activity, for the governor's time accounting.
-    fn activity(&self) -> WorkerState {
+    pub(super) fn activity(&self) -> WorkerState {
         let Machine { assignments, modes, governor, draining, .. } = &self.machine;
         let slots = assignments.iter().zip(modes);
         let running = slots.filter(|(assignment, mode)| assignment.is_some() && mode.is_active());

@@ -60,6 +60,7 @@ impl Agent {
                 Stop::Run | Stop::Drain => self.drain(),
                 Stop::Now => return Ok(()),
             }
+            self.obey_remote_commands();
             self.drain_if_finished();
             self.drain_if_idle();
             let polled_at = clock::monotonic();
@@ -89,6 +90,7 @@ impl Agent {
             }
             () = machine.governor.due() => {
                 self.govern();
+                self.report_state();
                 self.publish_snapshot();
                 Ok(())
             }

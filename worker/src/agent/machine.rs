@@ -12,6 +12,7 @@ use tokio::time::Instant;
 use super::governor::GovernorDriver;
 use super::pilot::Pilot;
 use super::pool::{SlotPool, slot_folder};
+use super::remote::Remote;
 use super::throttle::DutyCycle;
 use crate::clock;
 use crate::config::Config;
@@ -61,6 +62,7 @@ pub(crate) struct Machine {
     pub(super) draining: Option<Drain>,
     pub(super) pilot: Pilot,
     pub(super) governor: GovernorDriver,
+    pub(super) remote: Remote,
     /// Requests from the control socket and the web page.
     pub(super) requests: mpsc::Receiver<AgentCall>,
     pub(super) status: watch::Sender<Status>,
@@ -154,6 +156,7 @@ impl Machine {
             draining: None,
             last_error: None,
             pilot: Pilot::default(),
+            remote: Remote::load(parts.state_files.clone()),
             governor: GovernorDriver::new(&config, parts.state_files),
             requests: parts.requests,
             config,

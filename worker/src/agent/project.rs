@@ -21,6 +21,7 @@ use super::machine::{Machine, ProjectIndex};
 use super::recovery;
 use super::resources::Native;
 use super::run_spec;
+use super::science::Science;
 use super::site::Site;
 use super::tasks::{Finished, TaskRunner};
 use crate::cache::Cache;
@@ -37,7 +38,7 @@ use crate::state_files::StateFiles;
 #[derive(Debug)]
 pub(super) struct Project {
     pub(super) index: ProjectIndex,
-    /// The display name.
+    /// The name in the settings, or else the coordinator's address.
     pub(super) name: String,
     /// Its weight among the machine's projects.
     pub(super) share: u32,
@@ -48,6 +49,7 @@ pub(super) struct Project {
     pub(super) peers: Peers,
     pub(super) spool: Spool,
     pub(super) site: Site,
+    pub(super) science: Science,
     pub(super) credit: CreditTracker,
     pub(super) state_files: StateFiles,
     /// Total CPU time of finished runs.
@@ -116,6 +118,7 @@ impl Project {
             durable: spool.durable(),
             spool,
             site: Site::default(),
+            science: Science::default(),
             credit: CreditTracker::load(&state_files),
             state_files,
             computed_ms: 0,
@@ -225,6 +228,12 @@ impl Project {
         self.protocol.leases().iter().next().is_none() && self.protocol.is_delivered()
     }
 
+    /// The name to display. One in the settings takes precedence over the project's own.
+    pub(super) fn title(&self) -> String {
+        let own = self.science.name().filter(|_| self.name == self.invite.endpoint().to_string());
+        own.unwrap_or_else(|| self.name.clone())
+    }
+
     /// The address of the connected coordinator, or else the invite's address.
     pub(super) fn address(&self) -> String {
         match &self.connection.attached {
@@ -259,12 +268,14 @@ impl Project {
                     held: held.into_iter().map(Into::into).collect(),
                     claims: claims.into_iter().map(Into::into).collect(),
                     process: Bytes::copy_from_slice(&machine.process_id),
+                    shows_no_work: true,
                 }));
             }
             LinkEvent::Attached(attached) => {
                 machine.pilot.on_connected();
                 self.state_files.write_address(&self.invite);
                 self.handle(Event::Connected((&attached.welcome).into()));
+                self.science.attach(attached.channel.clone());
                 self.connection.attach(attached);
             }
             LinkEvent::Message(message) => self.on_message(message, machine),
@@ -275,6 +286,8 @@ impl Project {
             LinkEvent::Detached(reason) => {
                 self.handle(Event::Disconnected);
                 self.connection.detach(&reason);
+                self.science.detach();
+                self.site.detach();
                 // With several projects the worker continues, and its status shows the refusal.
                 if !machine.has_several_projects() && !self.was_enrolled && reason.is_permanent() {
                     return Err(WorkerError::Refused(Box::new(reason)));
@@ -288,6 +301,8 @@ impl Project {
         let mut credit_micro = None;
         match &message {
             Message::Notices(notices) => self.site.set_notices(notices),
+            Message::NoWork(no_work) => self.site.set_no_work(no_work),
+            Message::Command(command) => self.site.command = Some(command.action()),
             Message::Drain(_) => tracing::info!("the coordinator is shutting down"),
             Message::Acknowledged(acknowledged) => {
                 credit_micro = Some(acknowledged.credit_micro);

@@ -7,7 +7,7 @@ use super::project::Project;
 use super::state::Agent;
 use crate::clock;
 use crate::control::snapshot::DaySummary;
-use crate::control::{AgentCall, AgentRequest, Request};
+use crate::control::{AgentCall, AgentRequest, Media, Request};
 
 impl Agent {
     pub(super) fn on_request(&mut self, AgentCall { request, reply }: AgentCall) {
@@ -19,6 +19,13 @@ impl Agent {
         }
         let response = match request {
             AgentRequest::Control(request) => self.respond(request),
+            AgentRequest::Media { project, reply } => {
+                let media = self.projects.get(project).map(|project| Media {
+                    coordinator: project.connection.attached.as_ref().map(|it| it.channel.clone()),
+                    preview: project.science.preview(),
+                });
+                return drop(reply.send(media.unwrap_or_default()));
+            }
             AgentRequest::SetPolicy(policy) => {
                 self.machine.config.owner = *policy;
                 self.machine.governor.reconfigure(&self.machine.config);
@@ -44,6 +51,7 @@ impl Agent {
             }
             // A command from the machine's owner.
             Request::Wish(command) => {
+                self.machine.remote.on_local_command();
                 self.machine.governor.set_owner_command(command);
                 self.govern();
                 let state = self.machine.governor.core.explain();
@@ -51,6 +59,15 @@ impl Agent {
                     return format!("finishing the started units, then exiting\n{state}\n");
                 }
                 format!("{state}\n")
+            }
+            Request::Remote(is_allowed) => {
+                self.machine.remote.allow(is_allowed);
+                self.report_state();
+                String::new()
+            }
+            Request::Stop => {
+                self.drain();
+                String::new()
             }
             Request::Site { .. } => "the coordinator is unreachable: try again later".to_owned(),
             Request::Page => "this worker has no web page".to_owned(),

@@ -58,6 +58,7 @@ impl Agent {
 fn start_run(slot: usize, project: &mut Project, machine: &mut Machine) -> bool {
     let Some(run) = project.protocol.start_run() else { return false };
     let replica = run.grant.lease.replica;
+    project.science.on_run_started(replica.unit.job);
     machine.resume(slot);
     match run_spec::build(&run, &slot_folder(&machine.slots_folder, slot), &machine.config) {
         Ok(spec) => {
@@ -106,6 +107,9 @@ pub(super) fn on_slot_event(
                 machine.suspend(slot);
             }
             RunEvent::Checkpointed(checkpointed.path)
+        }
+        SlotEvent::Preview(preview) => {
+            return project.science.set_preview(replica.unit.job, preview);
         }
         SlotEvent::Killed => RunEvent::Stopped,
         SlotEvent::Ended(run) => {

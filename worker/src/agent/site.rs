@@ -1,12 +1,14 @@
-//! A project's website as the worker sees it: news items, and login links for the machine's owner.
+//! A project's messages for the machine's owner: news items, login links, the reason why there is
+//! no work, and remote commands.
 
 use std::time::Duration;
 
 use manyhands_net::link::Channel;
 use manyhands_proto::v1;
+use manyhands_proto::v1::remote_command::Action;
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use crate::control::snapshot::{Notice, SiteSummary};
 
@@ -24,12 +26,33 @@ pub(super) struct Site {
     notices: Option<Vec<Notice>>,
     /// One task for each pending login request.
     logins: JoinSet<()>,
+    no_work: v1::NoWork,
+    /// A remote command that the agent has not handled yet.
+    pub(super) command: Option<Action>,
+    /// The state that was last sent on this connection.
+    pub(super) reported: Option<(v1::RemoteStatus, Instant)>,
+}
+
+fn sanitize(text: &str, chars_max: usize) -> String {
+    text.chars().filter(|it| !it.is_control()).take(chars_max).collect()
 }
 
 impl Site {
+    /// Forgets what belonged to the previous connection.
+    pub(super) fn detach(&mut self) {
+        (self.no_work, self.reported) = (v1::NoWork::default(), None);
+    }
+
+    pub(super) fn set_no_work(&mut self, message: &v1::NoWork) {
+        self.no_work = v1::NoWork { reason: sanitize(&message.reason, TEXT_CHARS_MAX), ..*message };
+    }
+
+    /// The coordinator's reason for sending no work, unless it simply has none.
+    pub(super) fn no_work(&self) -> Option<&v1::NoWork> {
+        Some(&self.no_work).filter(|no_work| !no_work.reason.is_empty())
+    }
+
     pub(super) fn set_notices(&mut self, message: &v1::Notices) {
-        let sanitize =
-            |text: &str, max| text.chars().filter(|it| !it.is_control()).take(max).collect();
         let convert = |notice: &v1::Notice| Notice {
             day: sanitize(&notice.day, DAY_CHARS),
             text: sanitize(&notice.text, TEXT_CHARS_MAX),

@@ -8,6 +8,7 @@ use manyhands_core::worker::protocol::JobDescription;
 use manyhands_core::worker::self_assign::is_unnumbered;
 use manyhands_proto::identity::PublicKey;
 
+use super::headline::effort;
 use super::machine::{Assignment, SlotMode};
 use super::project::Project;
 use super::state::Agent;
@@ -37,11 +38,14 @@ impl Agent {
             governor.sensor_values().into_iter().map(|(name, value)| Sensor { name, value });
         let projects: Vec<_> = self.projects.iter().map(|it| self.project_summary(it)).collect();
         let first = projects.first().cloned().unwrap_or_default();
-        let sites = self.projects.iter().filter_map(|it| it.site.summary(it.index.0, &it.name));
+        let sites = self.projects.iter().filter_map(|it| it.site.summary(it.index.0, &it.title()));
         Snapshot {
             version: VERSION,
             at_ms: clock::now().0,
             nickname: self.machine.config.nickname.clone(),
+            headline: self.headline(),
+            effort: effort(&self.machine.config.owner.limits).to_owned(),
+            allows_remote: self.machine.remote.is_allowed(),
             coordinator: first.coordinator,
             governor: self.governor_summary(),
             slots: (0..self.machine.assignments.len())
@@ -64,8 +68,13 @@ impl Agent {
 
     fn project_summary(&self, project: &Project) -> ProjectSummary {
         let assignments = self.machine.assignments.iter().flatten();
+        let assignments = assignments.filter(|assignment| assignment.project == project.index);
+        let running: Vec<_> = assignments.map(|assignment| assignment.replica.unit.job).collect();
         ProjectSummary {
             name: project.name.clone(),
+            title: project.title(),
+            science: project.science.showcases(&running),
+            preview: project.science.preview_serial(),
             share: project.share,
             coordinator: Coordinator {
                 place: project.address(),
@@ -73,7 +82,7 @@ impl Agent {
                 refused: project.connection.refusal.clone(),
                 away: project.connection.outage.clone(),
             },
-            slots: assignments.filter(|assignment| assignment.project == project.index).count(),
+            slots: running.len(),
             units: project.protocol.leases().open(),
             computed_ms: project.computed_ms,
             credit: project.credit.summary(),
@@ -140,13 +149,14 @@ impl Agent {
         let description = project.protocol.jobs().description(replica.unit.job)?;
         let draft = entry.job.as_ref()?.manifest.draft();
         Some(Work {
-            project: project.name.clone(),
+            project: project.title(),
             replica: replica.to_string(),
             job: draft.name.clone(),
             description: draft.description.clone(),
             submitter: submitter(description),
             why: explain_lease(&entry.grant.lease),
             progress_ppm: entry.progress_ppm,
+            estimated_ppm: entry.estimated_ppm(entry.cpu),
             cpu_ms: entry.cpu.0,
         })
     }
@@ -210,6 +220,7 @@ mod tests {
         let replica = JobId(1).unit(17).replica(1);
         let grant = LeaseGrant {
             inputs: None,
+            expected_cpu: None,
             replica,
             deadline_at: Timestamp(1),
             hard_deadline_at: Timestamp(2),

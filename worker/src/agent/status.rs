@@ -41,7 +41,8 @@ impl Agent {
             (Some(entry), Some(assignment)) if is_same(assignment, entry) => {
                 let lease =
                     self.projects[assignment.project.0].protocol.leases().get(assignment.replica);
-                let progress_ppm = lease.map_or(0, |lease| lease.progress_ppm);
+                let progress_ppm =
+                    lease.map_or(0, |it| it.estimated_ppm(it.cpu).unwrap_or(it.progress_ppm));
                 let current = (progress_ppm, self.machine.modes[slot] != SlotMode::Running);
                 let changed = (entry.progress_ppm, entry.stopped) != current;
                 (entry.progress_ppm, entry.stopped) = current;

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
+use manyhands_net::link::Channel;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::request::Request;
@@ -23,6 +25,17 @@ pub(crate) enum AgentRequest {
     Control(Request),
     /// Replaces the limits and rules.
     SetPolicy(Box<UsagePolicy>),
+    /// Asks for the sources of a project's pictures. There is no other response.
+    Media { project: usize, reply: oneshot::Sender<Media> },
+}
+
+/// The sources of a project's pictures.
+#[derive(Debug, Default)]
+pub(crate) struct Media {
+    /// The connection from which jobs' public pictures are downloaded.
+    pub(crate) coordinator: Option<Channel>,
+    /// The newest picture that a program has offered.
+    pub(crate) preview: Option<Bytes>,
 }
 
 /// Sends requests to the agent and subscribes to its snapshots.
@@ -46,6 +59,12 @@ impl AgentHandle {
         let (reply, response) = oneshot::channel();
         self.calls.send(AgentCall { request, reply }).await.ok()?;
         response.await.ok()
+    }
+
+    pub(crate) async fn media(&self, project: usize) -> Media {
+        let (reply, media) = oneshot::channel();
+        self.call(AgentRequest::Media { project, reply }).await;
+        media.await.unwrap_or_default()
     }
 
     /// Subscribes to snapshots and triggers the first one. `None` if the agent is shutting down.

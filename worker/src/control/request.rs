@@ -38,13 +38,17 @@ pub enum Request {
     Peers,
     /// A command from the machine's owner: pause, resume, snooze or finish.
     Wish(ControlCommand),
+    /// Allows or forbids remote control from the projects' sites. The response is empty.
+    Remote(bool),
+    /// Saves and returns the unfinished work, and exits, as after SIGTERM. The response is empty.
+    Stop,
 }
 
 /// A line that is not a valid request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "unknown request `{0}`: use status, snapshot, watch, page, site N, log DAYS, peers, \
-     pause, resume, snooze MILLISECONDS or finish"
+     pause, resume, snooze MILLISECONDS, finish, remote on, remote off or exit"
 )]
 pub struct RequestError(String);
 
@@ -57,6 +61,9 @@ impl fmt::Display for Request {
             Self::Page => f.write_str("page"),
             Self::Site { project } => write!(f, "site {project}"),
             Self::Log { days } => write!(f, "log {days}"),
+            Self::Remote(true) => f.write_str("remote on"),
+            Self::Remote(false) => f.write_str("remote off"),
+            Self::Stop => f.write_str("exit"),
             Self::Peers => f.write_str("peers"),
             Self::Wish(ControlCommand::Pause) => f.write_str("pause"),
             Self::Wish(ControlCommand::Resume) => f.write_str("resume"),
@@ -81,6 +88,8 @@ impl FromStr for Request {
                 let days = days.parse().ok().filter(|days| (1..=DAYS_MAX).contains(days));
                 days.map(|days| Self::Log { days })
             }
+            ["remote", switch @ ("on" | "off")] => Some(Self::Remote(switch == "on")),
+            ["exit"] => Some(Self::Stop),
             ["peers"] => Some(Self::Peers),
             ["pause"] => Some(Self::Wish(ControlCommand::Pause)),
             ["resume"] => Some(Self::Wish(ControlCommand::Resume)),

@@ -8,6 +8,7 @@
 use serde::{Deserialize, Serialize};
 
 mod days;
+mod headline;
 mod project;
 mod reason;
 mod sharing;
@@ -21,7 +22,8 @@ pub use {
 };
 
 pub use self::days::{DaySummary, HISTORY_DAYS, Wait};
-pub use self::project::{Coordinator, Credit, ProjectSummary};
+pub use self::headline::Headline;
+pub use self::project::{Coordinator, Credit, ProjectSummary, Showcase};
 pub use self::reason::ReasonSummary;
 pub use self::sharing::{Exchanged, Sharing};
 pub use self::site::{Notice, SiteSummary};
@@ -38,6 +40,15 @@ pub struct Snapshot {
     pub at_ms: u64,
     /// The machine's public name. If empty, `host-` followed by the start of its key.
     pub nickname: String,
+    /// The state in a few words.
+    #[serde(default)]
+    pub headline: Headline,
+    /// The preset that the limits match: `light`, `balanced`, `full` or `custom`.
+    #[serde(default)]
+    pub effort: String,
+    /// Whether the owner allows remote control from the projects' sites.
+    #[serde(default)]
+    pub allows_remote: bool,
     /// The first project's coordinator.
     pub coordinator: Coordinator,
     /// The governor's current decision.
@@ -159,6 +170,9 @@ pub struct Work {
     pub why: String,
     /// Progress in millionths.
     pub progress_ppm: u32,
+    /// If the program reports no progress: an estimate from the job's work counts, in millionths.
+    #[serde(default)]
+    pub estimated_ppm: Option<u32>,
     /// CPU time used on this host.
     pub cpu_ms: u64,
 }

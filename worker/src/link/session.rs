@@ -30,6 +30,8 @@ const RPC_TIMEOUT: Duration = Duration::from_secs(30);
 /// The size limit of a message from the coordinator.
 const MESSAGE_BYTES_MAX: usize = 4 << 20;
 
+const WARNING_CHARS_MAX: usize = 300;
+
 /// An event from the link to the agent.
 #[derive(Debug)]
 pub(crate) enum LinkEvent {
@@ -215,7 +217,14 @@ async fn enrol(dialer: &Dialer, channel: &Channel) -> Result<u64, SessionError> 
     };
     let mut work = WorkClient::new(channel.clone());
     match timeout(RPC_TIMEOUT, work.enrol(request)).await {
-        Ok(Ok(reply)) => Ok(reply.into_inner().host),
+        Ok(Ok(reply)) => {
+            let v1::EnrolReply { host, warning, .. } = reply.into_inner();
+            if !warning.is_empty() {
+                let plain = warning.chars().filter(|c| !c.is_control()).take(WARNING_CHARS_MAX);
+                tracing::warn!("{}", plain.collect::<String>());
+            }
+            Ok(host)
+        }
         Ok(Err(status)) => Err(SessionError::Enrolment(Box::new(status))),
         Err(_elapsed) => Err(SessionError::Silent),
     }

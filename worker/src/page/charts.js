@@ -1,9 +1,9 @@
 // Draws the daily history as SVG bar charts. Colours are CSS classes, so they follow the theme.
-import { bytes, describeReason, duration, energy } from "./words.js";
+import { t } from "./language.js";
+import { $, bytes, describeReason, duration, energy } from "./words.js";
 
 const SVG = "http://www.w3.org/2000/svg";
 const COLOURED_REASONS = 6;
-const $ = (id) => document.getElementById(id);
 let drawnKey = "";
 
 function shape(name, attributes, text) {
@@ -66,7 +66,7 @@ function drawHours(days, reasons) {
   const part = (ms, kind, text) =>
     ({ size: ms / 3.6e6, kind, title: `${(ms / 3.6e6).toFixed(1)} h ${text}` });
   const wait = ({ reason, ms }) => part(ms, `s${reasons.indexOf(reason) + 1 || 7}`, reason);
-  const parts = (day) => [part(day.donated_ms, "s0", "donated"), ...waitsOf(day).map(wait)];
+  const parts = (day) => [part(day.donated_ms, "s0", t("donated")), ...waitsOf(day).map(wait)];
   drawBars($("hours"), days.map((day) => ({ date: day.date, parts: parts(day) })), 24, "");
 }
 
@@ -79,8 +79,8 @@ function topReasons(waits) {
 
 function legend(reasons, hasOthers) {
   const entries = reasons.map((reason, index) => [reason, `s${index + 1}`]);
-  if (hasOthers) entries.push(["other waits", "s7"]);
-  return [["donated", "s0"], ...entries].map(([text, kind]) => {
+  if (hasOthers) entries.push([t("other waits"), "s7"]);
+  return [[t("donated"), "s0"], ...entries].map(([text, kind]) => {
     const entry = document.createElement("span");
     const swatch = shape("svg", { viewBox: "0 0 8 8", "aria-hidden": "true" });
     swatch.append(shape("rect", { width: 8, height: 8, class: kind }));

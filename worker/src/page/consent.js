@@ -11,13 +11,23 @@ function element(tag, text) {
   return Object.assign(document.createElement(tag), { textContent: text });
 }
 
+function showScience({ title, summary, link, has_picture }) {
+  $("science").hidden = false;
+  $("science-title").textContent = title;
+  $("summary").textContent = summary;
+  if (link) Object.assign($("more"), { href: link, hidden: false });
+  if (has_picture) Object.assign($("picture"), { src: "picture", hidden: false });
+}
+
 function show(page) {
   for (const id of ["invite", "question", "done"]) $(id).hidden = id !== page.view;
   if (page.view === "invite") {
     $("error").textContent = page.error;
     $("text").focus();
   } else if (page.view === "question") {
-    $("place").textContent = page.place;
+    // Any project can claim any name, so the address stays visible.
+    $("place").textContent = page.name ? `${page.name} (${page.place})` : page.place;
+    if (page.science) showScience(page.science);
     $("key").textContent = page.key;
     const term = ([title, text]) => [element("dt", title), element("dd", text)];
     $("terms").replaceChildren(...page.terms.flatMap(term));

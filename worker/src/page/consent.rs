@@ -9,18 +9,21 @@ use std::net::Ipv4Addr;
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::StatusCode;
+use axum::http::header::CONTENT_TYPE;
 use axum::middleware;
 use axum::response::{IntoResponse as _, Response};
-use axum::routing::post;
+use axum::routing::{get, post};
+use bytes::Bytes;
 use manyhands_net::http_server;
 use serde::{Deserialize, Serialize};
 use tokio::net::TcpListener;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 
 use super::guard::{self, Guard};
 use super::routes::{HTML, JS, asset, common_assets, json, read_body};
 use super::token;
+use crate::control::snapshot::Showcase;
 
 /// What the visitor did.
 #[derive(Clone, PartialEq, Eq, Deserialize)]
@@ -55,6 +58,10 @@ pub enum PageView {
     Question {
         /// The coordinator's address.
         place: String,
+        /// The name that the project gives itself; may be empty.
+        name: String,
+        /// The public description of one of its jobs.
+        science: Option<Box<Showcase>>,
         /// The coordinator's key.
         key: String,
         /// Headings and their paragraphs.
@@ -69,6 +76,7 @@ pub enum PageView {
     },
 }
 
+type Picture = (&'static str, Bytes);
 type Call = (PageAction, oneshot::Sender<PageView>);
 
 /// An open consent page. Dropping it closes the page.
@@ -76,6 +84,7 @@ type Call = (PageAction, oneshot::Sender<PageView>);
 pub struct ConsentPage {
     address: String,
     calls: mpsc::Receiver<Call>,
+    picture: watch::Sender<Option<Picture>>,
     _server: JoinSet<()>,
 }
 
@@ -88,7 +97,13 @@ impl ConsentPage {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let (local, token) = (listener.local_addr()?, token::generate()?);
         let (sender, calls) = mpsc::channel(1);
+        let (picture, current) = watch::channel(None::<Picture>);
+        let send_picture = move || {
+            let picture = current.borrow().clone().ok_or(StatusCode::NOT_FOUND);
+            async move { picture.map(|(media_type, bytes)| ([(CONTENT_TYPE, media_type)], bytes)) }
+        };
         let router = common_assets()
+            .route("/{token}/picture", get(send_picture))
             .route("/{token}/", asset(HTML, include_str!("consent.html")))
             .route("/{token}/consent.js", asset(JS, include_str!("consent.js")))
             .route("/{token}/action", post(on_action))
@@ -96,13 +111,18 @@ impl ConsentPage {
             .with_state(sender);
         let mut server = JoinSet::new();
         server.spawn(http_server::serve(listener, router));
-        Ok(Self { address: format!("http://{local}/{token}/"), calls, _server: server })
+        Ok(Self { address: format!("http://{local}/{token}/"), calls, picture, _server: server })
     }
 
     /// The page's secret address.
     #[must_use]
     pub fn address(&self) -> &str {
         &self.address
+    }
+
+    /// Sets the picture that the question shows, with its media type.
+    pub fn set_picture(&self, picture: Option<(&'static str, Bytes)>) {
+        self.picture.send_replace(picture);
     }
 
     /// The visitor's next action, and where to send the view that follows.

@@ -1,5 +1,7 @@
 // The settings form: one field for each editable value of the settings file.
-const $ = (id) => document.getElementById(id);
+import { t } from "./language.js";
+import { $ } from "./words.js";
+
 let savedValues = new Map();
 
 /** A text input, or a drop-down list if the field has fixed choices (`words` is their label). */
@@ -7,19 +9,19 @@ function createInput({ name, value, default: fallback, choices }) {
   if (choices.length === 0) {
     const input = document.createElement("input");
     input.value = input.defaultValue = value;
-    input.placeholder = name.startsWith("rules.") ? "disabled" : fallback;
+    input.placeholder = name.startsWith("rules.") ? t("disabled") : t(fallback);
     input.autocomplete = "off";
     input.spellcheck = false;
     return input;
   }
   const select = document.createElement("select");
   const defaultLabel = choices.find((choice) => choice.value === fallback)?.words ?? fallback;
-  const options = [{ value: "", words: `default (${defaultLabel})` }, ...choices];
+  const options = [{ value: "", words: t("default ({})", t(defaultLabel)) }, ...choices];
   // A hand-edited file may contain an invalid value.
   if (!options.some((option) => option.value === value)) options.push({ value, words: value });
   for (const option of options) {
     const isSelected = option.value === value;
-    select.append(new Option(option.words, option.value, isSelected, isSelected));
+    select.append(new Option(t(option.words), option.value, isSelected, isSelected));
   }
   return select;
 }
@@ -32,16 +34,16 @@ function renderField(field) {
   const input = createInput(field);
   input.id = `field-${name}`;
   input.name = name;
-  if (line !== null) input.title = `line ${line} of the settings file`;
+  if (line !== null) input.title = t("line {} of the settings file", line);
   title.htmlFor = input.id;
-  title.textContent = label || name.slice("rules.".length);
+  title.textContent = t(label) || name.slice("rules.".length);
   box.append(title, input);
   if (needsRestart) {
     const note = document.createElement("p");
-    const pending = runningValue === null ? "" : `; until then: ${runningValue}`;
+    const pending = runningValue === null ? "" : t("; until then: {}", runningValue);
     note.id = `note-${name}`;
     note.className = pending ? "note pending" : "note";
-    note.textContent = `Takes effect at the worker's next start${pending}.`;
+    note.textContent = t("Takes effect at the worker's next start{}.", pending);
     input.setAttribute("aria-describedby", note.id);
     input.dataset.note = note.id;
     box.append(note);
@@ -108,18 +110,26 @@ function confirmation(names, fields) {
     : "Saved. Some changes take effect at the worker's next start: see the notes under the fields.";
 }
 
+/** Saves values by field name. Returns the new fields, or an error with a `message`. */
+export async function saveChanges(changes) {
+  const response = await fetch("preferences", { method: "POST", body: JSON.stringify(changes) });
+  const body = await response.json();
+  if (!response.ok) return body;
+  clearError();
+  renderForm(body);
+  return body;
+}
+
 async function save() {
   clearError();
   try {
     const changes = collectChanges();
-    const response = await fetch("preferences", { method: "POST", body: JSON.stringify(changes) });
-    const body = await response.json();
-    if (!response.ok) return showError(body);
-    renderForm(body);
+    const body = await saveChanges(changes);
+    if (body.message) return showError(body);
     $("new-rule-name").value = $("new-rule-text").value = "";
-    $("saved").textContent = confirmation(Object.keys(changes), body.fields);
+    $("saved").textContent = t(confirmation(Object.keys(changes), body.fields));
   } catch {
-    showError({ message: "The worker is not responding." });
+    showError({ message: t("The worker is not responding.") });
   }
 }
 

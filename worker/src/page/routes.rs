@@ -13,6 +13,7 @@ use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{MethodRouter, get, post};
 use axum::{Router, middleware};
+use bytes::Bytes;
 use manyhands_net::http_server;
 use serde::Serialize;
 use tokio::time::timeout;
@@ -27,6 +28,7 @@ use crate::control::{AgentHandle, AgentRequest, Request};
 /// Limits on a request body's size and on the time to receive it.
 const BODY_BYTES_MAX: usize = 64 << 10;
 const BODY_TIMEOUT: Duration = Duration::from_secs(5);
+const PICTURE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The state that all handlers share.
 #[derive(Clone, Debug)]
@@ -47,6 +49,10 @@ pub(super) fn router(state: PageState, guard: Guard) -> Router {
         .route("/{token}/charts.js", asset(JS, include_str!("charts.js")))
         .route("/{token}/form.js", asset(JS, include_str!("form.js")))
         .route("/{token}/words.js", asset(JS, include_str!("words.js")))
+        .route("/{token}/science.js", asset(JS, include_str!("science.js")))
+        .route("/{token}/advanced.js", asset(JS, include_str!("advanced.js")))
+        .route("/{token}/preview/{project}", get(preview))
+        .route("/{token}/picture/{project}/{job}", get(picture))
         .route("/{token}/snapshot", get(snapshot))
         .route("/{token}/site/{project}", get(site_login))
         .route("/{token}/live", get(live))
@@ -56,11 +62,13 @@ pub(super) fn router(state: PageState, guard: Guard) -> Router {
         .with_state(state)
 }
 
-/// The styles and the icon, which the consent page also uses.
+/// The styles, the translations and the icon, which the consent page also uses.
 pub(super) fn common_assets<S: Clone + Send + Sync + 'static>() -> Router<S> {
     Router::new()
         .route("/{token}/style.css", asset(CSS, http_server::STYLE))
         .route("/{token}/page.css", asset(CSS, include_str!("page.css")))
+        .route("/{token}/language.js", asset(JS, include_str!("language.js")))
+        .route("/{token}/words.de.js", asset(JS, include_str!("words.de.js")))
         .route("/{token}/icon.svg", asset("image/svg+xml", include_str!("icon.svg")))
 }
 
@@ -105,6 +113,27 @@ async fn site_login(
     }
 }
 
+/// The newest picture that a program has offered, as it wrote it.
+async fn preview(
+    State(state): State<PageState>,
+    Path((_token, project)): Path<(String, usize)>,
+) -> Result<Bytes, StatusCode> {
+    state.handle.media(project).await.preview.ok_or(StatusCode::NOT_FOUND)
+}
+
+/// Relays a job's public picture from its coordinator.
+async fn picture(
+    State(state): State<PageState>,
+    Path((_token, project, job)): Path<(String, usize, u64)>,
+) -> Result<Response, StatusCode> {
+    let coordinator = state.handle.media(project).await.coordinator;
+    let download = manyhands_proto::site::picture(coordinator.ok_or(StatusCode::NOT_FOUND)?, job);
+    match timeout(PICTURE_TIMEOUT, download).await {
+        Ok(Ok((media_type, bytes))) => Ok(([(CONTENT_TYPE, media_type)], bytes).into_response()),
+        Ok(Err(_)) | Err(_) => Err(StatusCode::NOT_FOUND),
+    }
+}
+
 /// Streams snapshots as server-sent events.
 async fn live(State(state): State<PageState>) -> Response {
     let Some(snapshots) = state.handle.watch().await else { return shutting_down() };
@@ -113,10 +142,11 @@ async fn live(State(state): State<PageState>) -> Response {
     Sse::new(events).keep_alive(KeepAlive::default()).into_response()
 }
 
-/// Executes the command in the body: `pause`, `resume`, `snooze MS` or `finish`.
+/// Executes the command in the body: `pause`, `resume`, `snooze MS`, `finish` or `remote on|off`.
 async fn command(State(state): State<PageState>, body: Body) -> Result<String, Response> {
-    // Accept only the owner's commands (`Wish`): pause, resume, snooze and finish.
-    let Ok(request @ Request::Wish(_)) = read_body(body).await?.parse() else {
+    // Accept only the owner's commands (`Wish`), and the consent to remote control.
+    let Ok(request @ (Request::Wish(_) | Request::Remote(_))) = read_body(body).await?.parse()
+    else {
         let message = "unknown command: use pause, resume, snooze MILLISECONDS or finish";
         return Err(error_response(StatusCode::UNPROCESSABLE_ENTITY, message));
     };

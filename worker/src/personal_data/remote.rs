@@ -5,8 +5,8 @@ use std::time::Duration;
 use manyhands_net::link::{Channel, LinkError};
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::invite::Invite;
-use manyhands_proto::v1;
 use manyhands_proto::v1::work_client::WorkClient;
+use manyhands_proto::{site, v1};
 use tokio::time::timeout;
 use tonic::{Code, Response, Status};
 
@@ -65,8 +65,6 @@ impl RemoteError {
     }
 }
 
-/// Call these while the [`Folder`](super::Folder) is open, so that no worker sends new data
-/// meanwhile.
 impl HostIdentity {
     /// Fetches the data that the coordinator stores about this host (the `Kept` RPC).
     ///
@@ -80,7 +78,8 @@ impl HostIdentity {
         self.call(lookup, |mut work| async move { work.kept(v1::KeptRequest {}).await }).await
     }
 
-    /// Makes the coordinator erase this host's data (the `Forget` RPC).
+    /// Makes the coordinator erase this host's data (the `Forget` RPC). Call it while the
+    /// [`Folder`](super::Folder) is open, so that no worker sends new data meanwhile.
     ///
     /// # Errors
     /// [`RemoteError`], within [`REQUEST_TIMEOUT`]. After [`RemoteError::Late`], the data may still
@@ -90,6 +89,15 @@ impl HostIdentity {
         lookup: &CoordinatorLookup,
     ) -> Result<v1::ForgetReply, RemoteError> {
         self.call(lookup, |mut work| async move { work.forget(v1::ForgetRequest {}).await }).await
+    }
+
+    /// Requests a link that signs a browser in at the project's site.
+    ///
+    /// # Errors
+    /// [`RemoteError`], within [`REQUEST_TIMEOUT`].
+    pub async fn login_link(&self, lookup: &CoordinatorLookup) -> Result<String, RemoteError> {
+        let request = async { Ok(site::login(self.connect(lookup).await?).await?) };
+        timeout(REQUEST_TIMEOUT, request).await.unwrap_or(Err(RemoteError::Late))
     }
 
     async fn call<Reply, Call>(

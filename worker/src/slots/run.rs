@@ -10,7 +10,7 @@ use manyhands_proto::convert::slot_note;
 use manyhands_proto::slot::v1;
 use manyhands_sandbox::checkpoint::Checkpointed;
 use manyhands_sandbox::{
-    AppError, AppErrorKind, HostError, HostErrorKind, Limit, Outcome, RunReport, Usage,
+    AppError, AppErrorKind, HostError, HostErrorKind, Limit, Outcome, Preview, RunReport, Usage,
 };
 use tokio::sync::mpsc;
 use tokio::time::{Interval, MissedTickBehavior, interval, timeout};
@@ -48,6 +48,8 @@ pub enum SlotEvent {
         /// The last reported number of completed steps.
         step: u64,
     },
+    /// The guest has offered a picture of its state.
+    Preview(Preview),
     /// A checkpoint was written to disk.
     Checkpointed(Checkpointed),
     /// The run ended. This is the last event.
@@ -240,6 +242,7 @@ impl<'a> Run<'a> {
                 (self.meter.ppm, self.meter.step) = (progress.ppm, progress.step);
                 Ok(None)
             }
+            v1::note::Note::Preview(bytes) => Ok(Preview::parse(bytes).map(SlotEvent::Preview)),
             v1::note::Note::Checkpointed(message) => {
                 let checkpoint = wire::to_checkpointed(&message)?;
                 self.folders.check_checkpoint(&checkpoint)?;

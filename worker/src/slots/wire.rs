@@ -150,6 +150,7 @@ pub(super) fn from_event(event: RunEvent) -> v1::Note {
     note(match event {
         RunEvent::Started { step } => v1::note::Note::Started(v1::Started { step }),
         RunEvent::Progress { ppm, step } => v1::note::Note::Progress(v1::Progress { ppm, step }),
+        RunEvent::Preview(preview) => v1::note::Note::Preview(preview.into_bytes()),
         RunEvent::Checkpointed { checkpointed, pause: _ } => {
             v1::note::Note::Checkpointed(from_checkpointed(&checkpointed))
         }

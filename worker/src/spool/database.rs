@@ -10,6 +10,7 @@ use manyhands_core::worker::protocol;
 use manyhands_core::worker::retained::{Retained, UnitKey};
 use manyhands_proto::v1;
 use prost::Message;
+use rusqlite::backup::Backup;
 use rusqlite::{Connection, ErrorCode, OptionalExtension, Params, Row, Transaction, params};
 use rusqlite_migration::{M, Migrations};
 
@@ -149,12 +150,34 @@ pub(super) struct Database {
     connection: Connection,
 }
 
+/// How long a copy waits before it retries a locked database.
+const BUSY_PAUSE: Duration = Duration::from_millis(50);
+
+fn connect(path: &Path) -> rusqlite::Result<Connection> {
+    let connection = Connection::open(manyhands_os::disk::long_path(path))?;
+    connection.busy_timeout(Duration::from_secs(5))?;
+    Ok(connection)
+}
+
 impl Database {
     pub(super) fn open(path: &Path) -> Result<Self, DatabaseError> {
+        Self::migrate(path, connect(path).map_err(|source| classify(path, source))?)
+    }
+
+    /// A copy of the database at `path`. Only the copy is migrated, because a worker of an earlier
+    /// release may be using the file.
+    pub(super) fn copy_in_memory(path: &Path) -> Result<Self, DatabaseError> {
+        let copy = || {
+            let mut copy = Connection::open_in_memory()?;
+            let source = connect(path)?;
+            Backup::new(&source, &mut copy)?.run_to_completion(i32::MAX, BUSY_PAUSE, None)?;
+            Ok(copy)
+        };
+        Self::migrate(path, copy().map_err(|source| classify(path, source))?)
+    }
+
+    fn migrate(path: &Path, mut connection: Connection) -> Result<Self, DatabaseError> {
         let to_error = |source| classify(path, source);
-        let mut connection =
-            Connection::open(manyhands_os::disk::long_path(path)).map_err(to_error)?;
-        connection.busy_timeout(Duration::from_secs(5)).map_err(to_error)?;
         // Check this first, so that a database from a newer version is not modified.
         let found = connection
             .pragma_query_value(None, "user_version", |row| row.get(0))

@@ -104,6 +104,7 @@ impl Coordinator {
         stream
             .send(Out::Welcome(v1::Welcome {
                 host: 7,
+                has_remote_control: false,
                 heartbeat_ms: 1000,
                 inline_bytes_max: INLINE_BYTES_MAX,
                 batch_max: 100,
@@ -215,7 +216,7 @@ impl Work for Service {
         if self.refuses {
             return Err(Status::permission_denied("an invite is needed"));
         }
-        Ok(Response::new(v1::EnrolReply { host: 7, volunteer: 3 }))
+        Ok(Response::new(v1::EnrolReply { host: 7, volunteer: 3, warning: String::new() }))
     }
 
     async fn kept(

@@ -242,6 +242,7 @@ pub(crate) fn replica(unit: u32) -> v1::ReplicaId {
 pub(crate) fn lease(replica: v1::ReplicaId) -> v1::Lease {
     let deadline = u64::MAX;
     v1::Lease {
+        expected_cpu_ms: None,
         inputs: None,
         inputs_digest: Default::default(),
         replica: Some(replica),

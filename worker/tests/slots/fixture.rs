@@ -110,8 +110,10 @@ pub(crate) async fn finish(run: &mut Run<'_>) -> RunReport {
         match run.next().await.expect("a run ends with an event") {
             SlotEvent::Ended(report) => return report,
             SlotEvent::Killed => panic!("the run was killed unexpectedly"),
-            SlotEvent::Started { .. } | SlotEvent::Progress { .. } | SlotEvent::Checkpointed(_) => {
-            }
+            SlotEvent::Started { .. }
+            | SlotEvent::Preview(_)
+            | SlotEvent::Progress { .. }
+            | SlotEvent::Checkpointed(_) => {}
         }
     }
 }

@@ -38,7 +38,8 @@ pub(super) fn read(path: &Path, secret: JobSecret, blobs: &Blobs) -> Result<Uplo
     }
     let (manifest, secret) =
         stages.last().map(|it| (it.manifest, it.secret)).ok_or("the job file defines no job")?;
-    Ok(UploadedJob { manifest, secret, doubts: warnings, name, stages, without_browsers })
+    let public = file.public().cloned();
+    Ok(UploadedJob { manifest, secret, doubts: warnings, name, stages, without_browsers, public })
 }
 
 fn store_blob(blobs: &Blobs, blob: &LocalBlob) -> Result<(), Box<dyn Error>> {

@@ -7,8 +7,9 @@ use manyhands::ledger;
 use manyhands_console::failure::Failure;
 
 use crate::context::Context;
+use crate::failure;
+use crate::operator::GridArgs;
 use crate::plural::counted;
-use crate::{failure, operator};
 
 /// Export the ledger to a file, with one line of JSON per row
 ///
@@ -18,17 +19,13 @@ use crate::{failure, operator};
 pub(crate) struct Export {
     /// The file to write
     file: PathBuf,
-    /// Connect as operator to the coordinator that uses this data folder
-    #[arg(long, value_name = "DIR")]
-    data: Option<PathBuf>,
+    #[command(flatten)]
+    grid: GridArgs,
 }
 
 impl Export {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let session = match &self.data {
-            Some(data) => operator::session(data).await?,
-            None => context.session().await?.0,
-        };
+        let session = self.grid.session(context).await?;
         let head = ledger::export(&session, &self.file).await.map_err(failure::export)?;
         let (file, rows) = (self.file.display(), counted(head.body.rows, "row"));
         context.terminal.line(&format!("exported {rows} to {file}, signed by {}", head.signer))

@@ -46,6 +46,8 @@ pub(in crate::job_file) struct Warning {
 pub(super) enum Kind {
     /// A cell, and the name of its otherwise numeric column.
     NotNumeric(String, String),
+    /// The name of a numeric column in which this row's cell is empty.
+    EmptyCell(String),
     /// A cell that labels a row of totals.
     Summary(String),
     /// The row contains only markers for missing values.
@@ -66,6 +68,7 @@ impl Display for Warning {
             Kind::NotNumeric(cell, column) => {
                 write!(f, "`{cell}` is not a number, unlike most of column `{column}`")?;
             }
+            Kind::EmptyCell(column) => write!(f, "the number in column `{column}` is missing")?,
             Kind::Summary(cell) => write!(f, "`{cell}` looks like a summary of the rows above")?,
             Kind::EmptyRow => write!(f, "this row has no values")?,
             Kind::TitleSkipped => {
@@ -110,7 +113,10 @@ pub(super) fn suspicious_rows(table: &Table, lines: &[u64]) -> Vec<Warning> {
     let summary = summary.map(|cell| (last, Kind::Summary(cell.to_owned())));
     let is_empty = |row: &usize| columns.len() > 1 && table.row(*row as u64).all(is_missing);
     let empty = (0..lines.len()).filter(is_empty).take(SHOWN_MAX).map(|row| (row, Kind::EmptyRow));
-    let all = outlier.chain(summary).chain(empty);
+    let gaps = columns.iter().zip(table.columns());
+    let gaps =
+        gaps.filter_map(|(column, name)| Some((column.gap()?, Kind::EmptyCell(name.clone()))));
+    let all = outlier.chain(summary).chain(empty).chain(gaps);
     let mut warnings: Vec<Warning> =
         all.map(|(row, kind)| Warning { line: line(row), kind }).collect();
     warnings.sort_by_key(|warning| warning.line);
@@ -134,16 +140,26 @@ struct Column<'a> {
     others: usize,
     /// The first cell that is neither a number nor missing, with its row.
     first: Option<(usize, &'a str)>,
+    empty: usize,
+    first_empty: Option<usize>,
 }
 
 impl<'a> Column<'a> {
     fn add(&mut self, row: usize, cell: &'a str) {
         if cell.parse::<f64>().is_ok() {
             self.numbers += 1;
+        } else if cell.is_empty() {
+            self.empty += 1;
+            self.first_empty = self.first_empty.or(Some(row));
         } else if !is_missing(cell) {
             self.others += 1;
             self.first = self.first.or(Some((row, cell)));
         }
+    }
+
+    /// The row of the first empty cell, if most cells are numbers and none is text.
+    fn gap(&self) -> Option<usize> {
+        self.first_empty.filter(|_| self.others == 0 && self.numbers > self.empty)
     }
 
     /// The first non-numeric cell, if the column is otherwise mostly numeric.
@@ -165,7 +181,7 @@ mod tests {
         let lines: Vec<u64> = (2..).take(rows.len()).collect();
         let warnings = suspicious_rows(&Table::new(columns, cells).unwrap(), &lines);
         let labels = warnings.iter().map(|warning| match &warning.kind {
-            Kind::NotNumeric(cell, _) | Kind::Summary(cell) => {
+            Kind::NotNumeric(cell, _) | Kind::Summary(cell) | Kind::EmptyCell(cell) => {
                 format!("{}:{cell}", warning.line)
             }
             Kind::EmptyRow
@@ -187,10 +203,15 @@ mod tests {
     }
 
     #[test]
+    fn empty_cell_among_numbers_gets_a_warning() {
+        assert_eq!(render(&[["a", "1", ""], ["", "", "2"], ["c", "3", ""]]), "3:mass");
+    }
+
+    #[test]
     fn ordinary_values_get_no_warnings() {
         assert_eq!(render(&[]), "");
         assert_eq!(render(&[["a", "1", "up"], ["b", "2e-3", "down"], ["c", "-inf", "up"]]), "");
-        assert_eq!(render(&[["a", "1", "N/A"], ["b", "", "2"], ["c", "NaN", "-"]]), "");
+        assert_eq!(render(&[["a", "1", "N/A"], ["b", "?", "2"], ["c", "NaN", "-"]]), "");
         assert_eq!(render(&[["sum", "1", "2"], ["product", "3", "4"]]), "");
         assert_eq!(render(&[["a", "auto", "1"], ["b", "5", "2"], ["c", "fast", "3"]]), "");
     }

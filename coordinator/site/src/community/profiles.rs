@@ -4,6 +4,7 @@
 use manyhands_core::base::id::VolunteerId;
 use manyhands_core::store::Store;
 use manyhands_store::sql::{Queries as _, Result, Sql, params};
+use unicode_normalization::UnicodeNormalization as _;
 
 use crate::async_sql::count;
 
@@ -27,9 +28,20 @@ pub(crate) fn volunteers(db: &dyn Sql) -> Result<Vec<VolunteerId>> {
     db.list("select volunteer from profile", (), |(id,)| Ok(VolunteerId(count(id))))
 }
 
-/// Replaces a profile, and purges the old one from the write-ahead log. An existing team keeps its
-/// spelling.
+/// Whether another volunteer has this name.
+pub(crate) fn is_name_shared(db: &dyn Sql, id: VolunteerId, name: &str) -> Result<bool> {
+    let sql = "select count(*) from profile where volunteer != ?1 and lower(name) = lower(?2)";
+    Ok(!name.is_empty() && db.number(sql, params![id.0.cast_signed(), name])? > Some(0))
+}
+
+/// Replaces a profile, and purges the old one from the write-ahead log.
 pub(crate) fn set(db: &dyn Sql, id: VolunteerId, profile: &Profile) -> Result<()> {
+    write(db, id, profile)?;
+    db.purge_log()
+}
+
+/// Replaces a profile. An existing team keeps its spelling.
+pub(super) fn write(db: &dyn Sql, id: VolunteerId, profile: &Profile) -> Result<()> {
     let id = id.0.cast_signed();
     if *profile == Profile::default() {
         db.execute("delete from profile where volunteer = ?1", [id])?;
@@ -40,7 +52,21 @@ pub(crate) fn set(db: &dyn Sql, id: VolunteerId, profile: &Profile) -> Result<()
                    on conflict (volunteer) do update set name = ?2, team = excluded.team";
         db.execute(sql, params![id, profile.name, profile.team])?;
     }
-    db.purge_log()
+    Ok(())
+}
+
+/// The spelling of an existing team that differs from `team` only in case, or in how its accents
+/// are encoded. Otherwise `team` itself.
+pub(crate) fn existing_team(db: &dyn Sql, team: String, except: VolunteerId) -> Result<String> {
+    let sql = "select distinct team from profile where team > '' and volunteer != ?1";
+    let mut teams: Vec<String> = db.list(sql, [except.0.cast_signed()], |(team,)| Ok(team))?;
+    let key = team_key(&team);
+    teams.retain(|other| team_key(other) == key);
+    Ok(if teams.contains(&team) { team } else { teams.into_iter().min().unwrap_or(team) })
+}
+
+fn team_key(team: &str) -> String {
+    team.to_lowercase().nfc().collect()
 }
 
 pub(crate) fn dissolve_team(db: &dyn Sql, team: &str) -> Result<()> {

@@ -10,6 +10,7 @@ use manyhands_core::credit::MicroCredits;
 use manyhands_store::Payment;
 use manyhands_store::sql::{Queries as _, Result, Sql, params};
 
+use super::accounts;
 use super::profiles::Profile;
 use crate::async_sql::count;
 
@@ -68,21 +69,23 @@ impl LedgerSums {
     /// first.
     pub(crate) fn store(&self, db: &dyn Sql, offset: u64, now: Timestamp) -> Result<()> {
         let oldest = Period::day(now).0 - DAYS;
-        let (mut by_period, mut by_job) = (BTreeMap::new(), BTreeMap::new());
-        for ([day, job, volunteer], sum) in &self.sums {
-            let (at, volunteer) = (Timestamp(day * DAY_MS), volunteer.cast_signed());
-            let periods = [Period::day(at), Period::month(at)].into_iter();
-            let retained = periods.filter(|period| period.0.abs() > oldest);
-            for Period(period) in retained.chain([Period::ALL]) {
-                accumulate(&mut by_period, [period, volunteer], *sum);
-                accumulate(&mut by_period, [period, 0], *sum);
-            }
-            accumulate(&mut by_job, [volunteer, job.cast_signed()], *sum);
-        }
         db.atomically(|| {
             let advance = "update summed set rows = rows + ?1 where rows = ?2";
             if db.execute(advance, [self.rows, offset].map(u64::cast_signed))? == 0 {
                 return Ok(());
+            }
+            let (mut by_period, mut by_job) = (BTreeMap::new(), BTreeMap::new());
+            let owners = accounts::owners(db)?;
+            for ([day, job, volunteer], sum) in &self.sums {
+                let owner = owners.get(&VolunteerId(*volunteer)).map_or(*volunteer, |it| it.0);
+                let (at, owner) = (Timestamp(day * DAY_MS), owner.cast_signed());
+                let periods = [Period::day(at), Period::month(at)].into_iter();
+                let retained = periods.filter(|period| period.0.abs() > oldest);
+                for Period(period) in retained.chain([Period::ALL]) {
+                    accumulate(&mut by_period, [period, owner], *sum);
+                    accumulate(&mut by_period, [period, 0], *sum);
+                }
+                accumulate(&mut by_job, [owner, job.cast_signed()], *sum);
             }
             upsert(db, "work", "period, volunteer", by_period)?;
             upsert(db, "helped", "volunteer, job", by_job)?;
@@ -92,6 +95,20 @@ impl LedgerSums {
             Ok(())
         })
     }
+}
+
+/// Adds one volunteer's totals to another's, and deletes them. The caller provides the transaction.
+pub(super) fn transfer(db: &dyn Sql, from: VolunteerId, to: VolunteerId) -> Result<()> {
+    // Locks out other coordinators that are adding ledger rows.
+    db.execute("update summed set rows = rows", ())?;
+    let (from, to) = ([from.0.cast_signed()], to.0.cast_signed());
+    let sql = "delete from work where volunteer = ?1 returning period, credit, results";
+    let work =
+        db.list(sql, from, |(period, credit, results)| Ok(([period, to], [credit, results])));
+    upsert(db, "work", "period, volunteer", work?.into_iter().collect())?;
+    let sql = "delete from helped where volunteer = ?1 returning job, credit, results";
+    let jobs = db.list(sql, from, |(job, credit, results)| Ok(([to, job], [credit, results])));
+    upsert(db, "helped", "volunteer, job", jobs?.into_iter().collect())
 }
 
 fn upsert(db: &dyn Sql, table: &str, key: &str, sums: BTreeMap<[i64; 2], [i64; 2]>) -> Result<()> {
@@ -116,7 +133,12 @@ pub(crate) fn summed_rows(db: &dyn Sql) -> Result<u64> {
 
 /// Resets the totals, so that the whole ledger is summed again.
 pub(crate) fn clear(db: &dyn Sql) -> Result<()> {
-    let statements = ["update summed set rows = 0", "delete from work", "delete from helped"];
+    let statements = [
+        "update summed set rows = 0",
+        "delete from work",
+        "delete from helped",
+        "delete from merged",
+    ];
     db.atomically(|| statements.iter().try_for_each(|sql| db.execute(sql, ()).map(drop)))
 }
 

@@ -11,6 +11,7 @@ use manyhands_core::host::browser::SLOTS_MAX;
 use manyhands_core::store::Store as _;
 use maud::{Markup, html};
 
+use super::showcase;
 use crate::{Browsers, Context, PageResult, layout};
 
 macro_rules! files {
@@ -74,6 +75,9 @@ pub(crate) async fn page(cx: &Context) -> PageResult {
         rows.collect::<Result<Vec<_>, _>>()
     });
     let (jobs, title) = (jobs.await?, cx.t("Compute in this browser"));
+    let mut showcases = showcase::read(cx, jobs.iter().map(|(_, job)| job.id).collect()).await?;
+    // The stages of a workflow share one description.
+    showcases.dedup_by(|a, b| a.title == b.title);
     let content = html! {
         h1 { (title) }
         section #compute data-origin=(cx.site.address) {
@@ -94,6 +98,7 @@ pub(crate) async fn page(cx: &Context) -> PageResult {
                             span.faint { (cx.t("for")) " " bdi { (account.name) } }
                         }
                     }
+                    (showcase::card(cx, &showcases, job.id))
                     (super::jobs::progress_bar(cx, job))
                 } } }
             }
@@ -158,6 +163,7 @@ fn controls(cx: &Context) -> Markup {
         }
         p.faint #problem hidden { (cx.t("An error occurred. This tab retries \
             automatically.")) samp {} }
+        canvas #preview hidden role="img" aria-label=(cx.t("The program's current state")) {}
         ul.jobs #slots {}
         template #slot {
             li {
@@ -169,6 +175,10 @@ fn controls(cx: &Context) -> Markup {
             p { strong #computed { "0" } span { (cx.t("units computed in this visit")) } }
             p { strong #verified { "0" } span { (cx.t("units verified in total")) } }
             p { strong #credit { "0" } span { (cx.t("credits earned")) } }
+        }
+        p #keep hidden {
+            button type="button" { (cx.t("Keep my credit")) } " "
+            span.faint { (cx.t("Opens your page, where you can add this tab to an account.")) }
         }
     }
 }

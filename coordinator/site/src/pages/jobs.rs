@@ -37,6 +37,7 @@ pub(super) async fn rows(cx: &Context, jobs: &[Job]) -> Result<Markup, Status> {
     let jobs = jobs.to_vec();
     let jobs = &cx.site.read_store(|store| query::overview(store, jobs)).await?;
     let ids: Vec<JobId> = jobs.iter().map(|job| job.id).collect();
+    let showcases = super::showcase::read(cx, ids.clone()).await?;
     let published = cx.site.community.read(move |db| papers::published(db, &ids)).await?;
     Ok(html! {
         @if jobs.is_empty() { p.faint { (cx.t("Nothing to show.")) } }
@@ -45,6 +46,7 @@ pub(super) async fn rows(cx: &Context, jobs: &[Job]) -> Result<Markup, Status> {
                 a href={ "/jobs/" (job.id) } { bdi { (job.name) } }
                 @if published.contains(&job.id) { span.faint { (cx.t("public results")) } }
             }
+            (super::showcase::card(cx, &showcases, job.id))
             (progress_bar(cx, job))
         } } }
     })

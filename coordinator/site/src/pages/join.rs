@@ -1,11 +1,9 @@
 //! The join page: the invite, and instructions for each operating system.
 
 use manyhands_proto::invite::Invite;
-use maud::{Markup, PreEscaped, html};
-use qrcode::QrCode;
-use qrcode::render::svg::Color;
+use maud::{Markup, html};
 
-use crate::widgets::command;
+use crate::widgets::{self, command};
 use crate::{Context, PageResult, layout, public_invite};
 
 pub(crate) async fn page(cx: &Context) -> PageResult {
@@ -43,7 +41,7 @@ pub(crate) async fn page(cx: &Context) -> PageResult {
     Ok(layout::page(cx, cx.t("Join"), &content))
 }
 
-fn steps(cx: &Context, invite: &Invite) -> Markup {
+pub(super) fn steps(cx: &Context, invite: &Invite) -> Markup {
     let config = &cx.site.config;
     let terminal = |steps: &str| {
         html! {
@@ -102,10 +100,7 @@ fn windows_steps(cx: &Context, invite: &Invite) -> Markup {
     }
 }
 
-/// Renders an invite as a QR code. It is always black on white, which scans best.
+/// Renders an invite as a QR code.
 pub(super) fn qr_code(cx: &Context, invite: &Invite) -> Markup {
-    let Ok(code) = QrCode::new(invite.to_string()) else { return html! {} };
-    let image = code.render::<Color<'_>>().module_dimensions(1, 1).build();
-    let image = image.split_once("?>").map_or(image.as_str(), |(_head, svg)| svg);
-    html! { div.code role="img" aria-label=(cx.t("Invite QR code")) { (PreEscaped(image)) } }
+    widgets::qr_code(&invite.to_string(), cx.t("Invite QR code"))
 }

@@ -1,4 +1,4 @@
-//! Lets any signed-in user download the ledger, in the format of `manyhands ledger export`.
+//! Lets any member download the ledger, in the format of `manyhands ledger export`.
 
 use manyhands_core::base::limits::PAGE_MAX;
 use manyhands_core::store::Store as _;
@@ -8,7 +8,7 @@ use tokio::runtime::Handle;
 use crate::{Context, PageResult, download};
 
 pub(crate) async fn download(cx: &Context) -> PageResult {
-    cx.require(cx.user.is_some())?;
+    cx.require(cx.is_member())?;
     let head = cx.site.read_store(|store| store.ledger_head()).await?;
     download::generate(cx, "ledger.jsonl", move |site, out| {
         let mut write_line = |text: Vec<u8>| out.write_all(&text).and_then(|()| writeln!(out));

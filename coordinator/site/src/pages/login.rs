@@ -1,14 +1,16 @@
 //! Signing in and out. There are no passwords: the command line proves its key and gets a link.
 
 use axum::response::{IntoResponse as _, Redirect};
+use manyhands_core::host::linked::LINKED_MAX;
+use manyhands_core::store::Store as _;
 use manyhands_proto::identity::PublicKey;
 use maud::html;
 use tonic::Status;
 
 use crate::context::User;
 use crate::sessions::Kind;
-use crate::widgets::command;
-use crate::{Context, PageResult, clock, layout};
+use crate::widgets::{command, field, form};
+use crate::{Context, PageResult, clock, codes, layout};
 
 pub(crate) async fn instructions(cx: &Context) -> PageResult {
     let content = html! {
@@ -17,6 +19,10 @@ pub(crate) async fn instructions(cx: &Context) -> PageResult {
             computer that has joined the project.")) }
         section { h2 { (cx.t("Volunteers")) } (command(cx, "manyhands worker site")) }
         section { h2 { (cx.t("Scientists and operators")) } (command(cx, "manyhands site")) }
+        section {
+            h2 { (cx.t("Lost your computer?")) }
+            (form("recover", cx.t("Sign in"), &field(cx.t("Recovery code"), "code", "")))
+        }
     };
     Ok(layout::page(cx, cx.t("Sign in"), &content))
 }
@@ -36,8 +42,33 @@ pub(crate) async fn confirm(cx: &Context) -> PageResult {
 }
 
 pub(crate) async fn sign_in(cx: &Context) -> PageResult {
+    let key = cx.site.sessions.take(Kind::Ticket, cx.field("ticket"), clock::now()).await?;
+    start_session(cx, ticket_user(cx, key).await?).await
+}
+
+/// Signs in with a recovery code, as the account's computer that was seen last.
+pub(crate) async fn recover(cx: &Context) -> PageResult {
+    let code = codes::entered(cx)?;
+    let host = cx.site.read_store(move |store| {
+        let owner = store.volunteer_by_code(&code)?.filter(|owner| owner.recovery == Some(code));
+        let mut hosts = Vec::new();
+        for id in owner.map_or(Ok(Vec::new()), |owner| store.hosts_of(owner.id, LINKED_MAX))? {
+            // A key can also be a scientist's, whose rights the code must not grant.
+            let Some(host) = store.host(id)?.filter(|host| host.revoked.is_none()) else {
+                continue;
+            };
+            hosts.extend(store.account(&host.key)?.is_none().then_some(host));
+        }
+        Ok(hosts.into_iter().max_by_key(|host| (!host.capabilities.is_browser(), host.seen_at)))
+    });
+    let key = host.await?.and_then(|host| PublicKey::from_bytes(host.key.as_bytes()).ok());
+    let invalid = cx.t("This recovery code is not valid. It may have been replaced or revoked.");
+    let key = key.ok_or_else(|| Status::unauthenticated(invalid))?;
+    start_session(cx, ticket_user(cx, Some(key)).await?).await
+}
+
+async fn start_session(cx: &Context, user: User) -> PageResult {
     let (sessions, now) = (&cx.site.sessions, clock::now());
-    let user = ticket_user(cx, sessions.take(Kind::Ticket, cx.field("ticket"), now).await?).await?;
     sessions.take(Kind::Session, cx.cookie("session"), now).await?;
     let session = sessions.issue(Kind::Session, user.key, now).await?;
     let landing_page = match user.account.map(|account| account.rank) {

@@ -8,6 +8,7 @@ use std::time::Duration;
 use axum::body::BodyDataStream;
 use axum::response::IntoResponse as _;
 use http::StatusCode;
+use manyhands_core::base::id::JobId;
 use manyhands_core::base::path;
 use manyhands_core::base::size::Size;
 use manyhands_os::advice;
@@ -79,6 +80,9 @@ pub(crate) async fn handle_upload(cx: &Context) -> PageResult {
         return Err(Status::unavailable(
             cx.t("Some uploaded files were lost. Please submit the job again."),
         ));
+    }
+    if let Some(public) = job.public.clone() {
+        cx.site.community.apply(JobId(reply.job), public).await?;
     }
     let url = format!("/jobs/{}", reply.job);
     let warnings = &job.doubts;

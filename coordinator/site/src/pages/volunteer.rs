@@ -1,21 +1,20 @@
 //! A volunteer's pages. The public page exists only if they chose a name, and omits their machines.
 
+pub(crate) mod account;
+pub(crate) mod computers;
 mod record;
 
 use manyhands_core::account::rank::Rank;
 use manyhands_core::base::id::VolunteerId;
-use manyhands_core::base::limits::PAGE_MAX;
-use manyhands_core::store::Store as _;
-use maud::{Markup, html};
-use tonic::Status;
+use maud::html;
 
 use self::record::Record;
-use crate::community::{Profile, profiles};
-use crate::widgets::{confirm_form, credits, date_time, day, field, form, table};
+use crate::community::{Profile, accounts, profiles};
+use crate::widgets::{confirm_form, day, field, form};
 use crate::{Context, PageResult, clock, layout};
 
 pub(crate) async fn public_page(cx: &Context) -> PageResult {
-    let record = Record::read(cx, VolunteerId(cx.id("volunteer")?)).await?;
+    let record = Record::read(cx, owner(cx).await?).await?;
     let name =
         Some(&record.profile.name).filter(|name| !name.is_empty()).ok_or_else(|| cx.not_found())?;
     let content = html! {
@@ -29,10 +28,16 @@ pub(crate) async fn public_page(cx: &Context) -> PageResult {
     Ok(layout::page(cx, name, &content))
 }
 
+/// The account of the volunteer in the path, who may have been merged into it.
+async fn owner(cx: &Context) -> Result<VolunteerId, tonic::Status> {
+    let id = VolunteerId(cx.id("volunteer")?);
+    cx.site.community.read(move |db| accounts::owner(db, id)).await
+}
+
 /// Lets an operator remove an unacceptable name.
 pub(crate) async fn remove_name(cx: &Context) -> PageResult {
     cx.require(cx.has_rank(Rank::Operate))?;
-    let (by, id) = (cx.key()?, VolunteerId(cx.id("volunteer")?));
+    let (by, id) = (cx.key()?, owner(cx).await?);
     let removal = cx.site.community.write(move |db| {
         profiles::set(db, id, &Profile { name: String::new(), ..profiles::get(db, id)? })
     });
@@ -42,17 +47,39 @@ pub(crate) async fn remove_name(cx: &Context) -> PageResult {
 }
 
 pub(crate) async fn my_page(cx: &Context) -> PageResult {
-    let id = cx.volunteer().ok_or_else(|| cx.forbidden())?;
-    let (record, machines) = (Record::read(cx, id).await?, machines(cx, id).await?);
-    let Profile { name, team } = &record.profile;
+    let id = cx.require_volunteer()?;
+    let (record, computers) = (Record::read(cx, id).await?, computers::list(cx, id).await?);
+    let (Profile { name, team }, has_recovery) =
+        (&record.profile, account::has_recovery(cx).await?);
+    let chosen = name.clone();
+    let is_shared =
+        cx.site.community.read(move |db| profiles::is_name_shared(db, id, &chosen)).await?;
     let fields = html! {
         (field(cx.t("Name"), "name", name)) (field(cx.t("Team to join or create"), "team", team))
     };
     let content = html! {
         h1 { (cx.t("Thank you")) @if !name.is_empty() { ", " bdi { (name) } } }
-        div.stack data-live {
-            (record.render(cx)) section { h2 { (cx.t("Your machines")) } (machines) }
+        @if is_shared { p.sentence {
+            (cx.t("Another volunteer has the same name. Is that you, on another computer?")) " "
+            a href="/me/account#merge" { (cx.t("Merge the two accounts")) }
+        } }
+        section.stack {
+            h2 { (cx.t("Your computers")) }
+            ul.computers data-live { (computers) }
+            div.buttons {
+                form method="post" action="/me/account" {
+                    button.main name="act" value="link" { (cx.t("Add a computer")) }
+                }
+                a.button href="/me/account" { (cx.t("Account")) }
+            }
+            @if !has_recovery { p.faint {
+                (cx.t("Without a recovery code, your account is lost with your computers' \
+                    disks."))
+                " "
+                a href="/me/account#recovery" { (cx.t("Create a recovery code")) }
+            } }
         }
+        div.stack data-live { (record.render(cx)) }
         section {
             h2 { (cx.t("Name and team")) }
             p { (cx.t("If you enter a name, this page becomes public, except for the list of \
@@ -61,7 +88,7 @@ pub(crate) async fn my_page(cx: &Context) -> PageResult {
         }
         p.buttons {
             a.button href="/me/certificate" { (cx.t("Printable certificate")) }
-            a.button href="/ledger.jsonl" { (cx.t("Download the ledger")) }
+            @if cx.is_member() { a.button href="/ledger.jsonl" { (cx.t("Download the ledger")) } }
         }
         p.faint { (cx.format("The ledger is the project's signed record of all credit earned. You \
             appear in it as volunteer {}.", &[&id.0.to_string()])) }
@@ -69,36 +96,13 @@ pub(crate) async fn my_page(cx: &Context) -> PageResult {
     Ok(layout::page(cx, cx.t("My page"), &content))
 }
 
-async fn machines(cx: &Context, id: VolunteerId) -> Result<Markup, Status> {
-    let hosts = cx.site.read_store(move |store| {
-        store.hosts_of(id, PAGE_MAX)?.into_iter().map(|host| store.host(host)).collect()
-    });
-    let hosts: Vec<_> = hosts.await?;
-    let rows = html! {
-        @for host in hosts.iter().flatten() {
-            tr {
-                td { bdi { (host.nickname) } }
-                td {
-                    @if !host.is_active() { span.bad { (cx.t("blocked")) } }
-                    @else if cx.site.grid.is_connected(host.id) { span.good { (cx.t("online")) } }
-                    @else { time { (date_time(host.seen_at)) } }
-                }
-                td { (credits(cx, host.credit)) }
-                td { (host.capabilities.slots) }
-            }
-        }
-    };
-    let titles = [cx.t("Name"), cx.t("Last seen"), cx.t("Credits"), cx.t("Cores")];
-    Ok(table(cx, cx.t("Your machines"), &titles, &rows))
-}
-
 /// Sets the volunteer's team, and also their name if the action is `both`.
 pub(crate) async fn update_profile(cx: &Context) -> PageResult {
-    let id = cx.volunteer().ok_or_else(|| cx.forbidden())?;
+    let id = cx.require_volunteer()?;
     let (name, team, sets_name) = (cx.line("name")?, cx.line("team")?, cx.field("act") == "both");
     let update = cx.site.community.write(move |db| {
         let name = if sets_name { name } else { profiles::get(db, id)?.name };
-        profiles::set(db, id, &Profile { name, team })
+        profiles::set(db, id, &Profile { name, team: profiles::existing_team(db, team, id)? })
     });
     update.await?;
     Ok(layout::redirect_after_post("/me"))
@@ -106,7 +110,7 @@ pub(crate) async fn update_profile(cx: &Context) -> PageResult {
 
 /// The certificate shows any name that the volunteer enters. That name is not stored.
 pub(crate) async fn certificate(cx: &Context) -> PageResult {
-    let id = cx.volunteer().ok_or_else(|| cx.forbidden())?;
+    let id = cx.require_volunteer()?;
     let (record, entered, site) = (Record::read(cx, id).await?, cx.line("name")?, &cx.site);
     let ledger_id = cx.format("volunteer {} in the project's credit record", &[&id.0.to_string()]);
     let name = if entered.is_empty() { &record.profile.name } else { &entered };

@@ -71,14 +71,14 @@ impl v1::admin_server::Admin for Admin {
         let Answer::Hosts(hosts) = self.0.query(query).await? else {
             return Err(unexpected_reply());
         };
-        let volunteers: BTreeSet<VolunteerId> = hosts.iter().map(|host| host.volunteer).collect();
+        let volunteers: BTreeSet<VolunteerId> = hosts.iter().map(|host| host.owner()).collect();
         let names = self.0.read(move |store| {
             names(volunteers, |id| Ok(store.volunteer(id)?.and_then(|volunteer| volunteer.name)))
         });
         let names = names.await?;
         let hosts = hosts.into_iter().map(|host| {
             let connected = self.0.hub.is_connected(host.id);
-            let volunteer_name = names.get(&host.volunteer).cloned().unwrap_or_default();
+            let volunteer_name = names.get(&host.owner()).cloned().unwrap_or_default();
             v1::Host { connected, volunteer_name, ..host.into() }
         });
         Ok(Response::new(v1::HostsReply { hosts: hosts.collect() }))

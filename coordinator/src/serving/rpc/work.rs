@@ -6,6 +6,7 @@ mod hello;
 mod inputs;
 mod leases;
 mod personal_data;
+mod remote;
 mod reports;
 mod sent_leases;
 mod session;
@@ -19,6 +20,7 @@ use manyhands_core::api::reply::Reply;
 use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::key::Key;
+use manyhands_core::store::Store as _;
 use manyhands_net::link;
 use manyhands_proto::identity::{COPIED_HOST, PublicKey};
 use manyhands_proto::v1;
@@ -28,6 +30,7 @@ use tokio_stream::StreamExt as _;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
+pub(crate) use self::personal_data::erase as erase_host;
 use self::session::Caller;
 pub(crate) use self::tab::serve_tab;
 use super::types::RpcResult;
@@ -36,6 +39,10 @@ use crate::shared::{Shared, unexpected_reply};
 
 /// The capacity of a stream's outgoing queue.
 const OUTBOUND_MAX: usize = 16;
+
+/// A merge cannot be undone, so a code that somebody passes off as an invite must not cause one.
+const OTHER_ACCOUNT: &str = "this computer already has its own account, so the link was not used; \
+    to merge both, run `manyhands worker site`, and paste the link under “Account”";
 
 #[derive(Debug)]
 pub(super) struct Work(pub(super) Arc<Shared>);
@@ -66,7 +73,11 @@ impl v1::work_server::Work for Work {
         let enrol = Enrol { key, nickname, block, capabilities, token, copied_from };
         let reply = self.0.execute(Command::Enrol(enrol)).await?;
         let Reply::Enrolled { host, volunteer } = reply else { return Err(unexpected_reply()) };
-        Ok(Response::new(v1::EnrolReply { host: host.0, volunteer: volunteer.0 }))
+        let issuer =
+            self.0.read(move |store| token.map_or(Ok(None), |it| store.volunteer_by_code(&it)));
+        let is_foreign = issuer.await?.is_some_and(|issuer| issuer.id != volunteer);
+        let warning = if is_foreign { OTHER_ACCOUNT.to_owned() } else { String::new() };
+        Ok(Response::new(v1::EnrolReply { host: host.0, volunteer: volunteer.0, warning }))
     }
 
     async fn inputs(&self, request: Request<v1::InputsRequest>) -> RpcResult<v1::UnitInputs> {

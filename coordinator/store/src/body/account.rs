@@ -1,10 +1,13 @@
-//! The stored encodings of invites and scientists' accounts.
+//! The stored encodings of invites, volunteers and scientists' accounts.
 
+use crate::codec::unsigned;
 use manyhands_core::account::Account;
 use manyhands_core::account::invite::{Invite, Role};
 use manyhands_core::account::quota::Quota;
 use manyhands_core::account::rank::Rank;
+use manyhands_core::base::id::VolunteerId;
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::host::volunteer::Volunteer;
 use manyhands_core::store::StoreError;
 use prost::Message;
 
@@ -109,6 +112,23 @@ pub(crate) fn account((public_key, body): (Vec<u8>, Vec<u8>)) -> Result<Account,
         terms: quota,
         rank: body.rank.map(rank).transpose()?,
         revoked_at: body.revoked_at.map(Timestamp),
+    })
+}
+
+/// `id, name, joined_at, merged_into, link, link_expires_at, recovery`
+type VolunteerColumns = (i64, Option<String>, i64, Option<i64>, Code, Option<i64>, Code);
+type Code = Option<Vec<u8>>;
+
+pub(crate) fn volunteer(columns: VolunteerColumns) -> Result<Volunteer, StoreError> {
+    let (id, name, joined_at, merged_into, link, link_expires_at, recovery) = columns;
+    let id_of = |id| unsigned("volunteer id", id).map(VolunteerId);
+    let time = |at| unsigned("time of a volunteer", at).map(Timestamp);
+    let code = |code: Code| code.as_deref().map(digest).transpose();
+    Ok(Volunteer {
+        merged_into: merged_into.map(id_of).transpose()?,
+        link: code(link)?.zip(link_expires_at.map(time).transpose()?),
+        recovery: code(recovery)?,
+        ..Volunteer::new(id_of(id)?, name, time(joined_at)?)
     })
 }
 

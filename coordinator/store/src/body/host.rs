@@ -8,6 +8,7 @@ use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
 use manyhands_core::host::errors::{Backoff, HostErrors};
 use manyhands_core::host::lease::Lease;
+use manyhands_core::host::linked::LinkedAccount;
 use manyhands_core::host::{Counters, Decided, Host, HostState, Reopening, Standing};
 use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::store::StoreError;
@@ -63,6 +64,18 @@ pub(crate) struct HostBody {
     revoked: Option<DecisionBody>,
     #[prost(message, optional, tag = "19")]
     errors: Option<ErrorsBody>,
+    #[prost(message, optional, tag = "20")]
+    linked: Option<LinkedBody>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct LinkedBody {
+    #[prost(uint64, repeated, tag = "1")]
+    volunteers: Vec<u64>,
+    #[prost(uint64, repeated, tag = "2")]
+    banned: Vec<u64>,
+    #[prost(uint64, tag = "3")]
+    locked_until: u64,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -150,6 +163,7 @@ impl From<&Host> for HostBody {
         };
         Self {
             volunteer: host.volunteer.0,
+            linked: host.linked.as_deref().map(LinkedBody::from),
             block: block_bytes(host.block),
             nickname: host.nickname.clone(),
             capabilities: CapabilitiesBody::from(&*host.capabilities),
@@ -185,6 +199,7 @@ pub(crate) fn host(columns: Columns) -> Result<Host, StoreError> {
         id: HostId(unsigned("host id", id)?),
         key: key(&public_key)?,
         volunteer: VolunteerId(body.volunteer),
+        linked: body.linked.map(|linked| Box::new(linked.into())),
         block: block(&body.block)?,
         nickname: body.nickname,
         capabilities: Arc::new(body.capabilities.try_into()?),
@@ -224,6 +239,26 @@ fn legacy_standing(state: HostState, counters: Counters) -> Standing {
     match state {
         HostState::Active => Standing { strikes: counters.invalid, ..Standing::default() },
         HostState::Suspended { .. } => Standing { life: 1, ..Standing::default() },
+    }
+}
+
+impl From<&LinkedAccount> for LinkedBody {
+    fn from(linked: &LinkedAccount) -> Self {
+        Self {
+            volunteers: linked.volunteers.iter().map(|id| id.0).collect(),
+            banned: linked.banned.iter().map(|id| id.0).collect(),
+            locked_until: linked.locked_until.0,
+        }
+    }
+}
+
+impl From<LinkedBody> for LinkedAccount {
+    fn from(body: LinkedBody) -> Self {
+        Self {
+            volunteers: body.volunteers.into_iter().map(VolunteerId).collect(),
+            banned: body.banned.into_iter().map(HostId).collect(),
+            locked_until: Timestamp(body.locked_until),
+        }
     }
 }
 

@@ -7,11 +7,12 @@ use crate::sql::{Queries as _, Result, Sql};
 use crate::transfer::{self, Table};
 
 /// Append only: a database's format is the number of migrations that it has run.
-const MIGRATIONS: [fn(&Postgres) -> Result<()>; 4] = [
+const MIGRATIONS: [fn(&Postgres) -> Result<()>; 5] = [
     |database| database.execute_batch(include_str!("../../migrations/postgres/0001_start.sql")),
     recount::repair_jobs,
     |database| database.execute_batch(include_str!("../../migrations/postgres/0003_keys.sql")),
     |database| database.execute_batch(include_str!("../../migrations/postgres/0004_reuse.sql")),
+    |database| database.execute_batch(include_str!("../../migrations/postgres/0005_accounts.sql")),
 ];
 
 /// Takes the advisory lock that serialises concurrent migrations. Its key is "MHND" in ASCII.
@@ -62,7 +63,16 @@ impl Postgres {
 
     /// The engine's tables in the format that this database has.
     pub fn engine_tables(&self) -> Result<Vec<Table>> {
-        Ok(if self.format()? < 4 { transfer::ENGINE.to_vec() } else { transfer::engine() })
+        Ok(match self.format()? {
+            ..4 => transfer::ENGINE.to_vec(),
+            4 => transfer::engine_without_accounts(),
+            5.. => transfer::engine(),
+        })
+    }
+
+    /// The site's tables in the format that this database has.
+    pub fn site_tables(&self) -> Result<Vec<Table>> {
+        Ok(if self.format()? < 5 { transfer::SITE.to_vec() } else { transfer::site() })
     }
 
     /// Applies this database's pending data migrations to a copy of its rows.

@@ -11,7 +11,9 @@ use crate::base::id::{HostId, VolunteerId};
 use crate::base::limits::{MEMORY_BYTES_MAX, PROFILES_MAX};
 use crate::credit::MicroCredits;
 use crate::engine::state::context::{Context, Decision};
+use crate::engine::state::owner::Owner;
 use crate::engine::state::{admission, check};
+use crate::host::linked::LinkedAccount;
 use crate::host::volunteer::Volunteer;
 use crate::host::{Counters, Host, HostState, Standing};
 use crate::job::requirement::Capabilities;
@@ -20,22 +22,26 @@ use crate::store::{LastIds, Store, StoreError, Write};
 pub(crate) struct Loaded {
     host: Option<Host>,
     invite: Option<Invite>,
-    /// The volunteer that the invite names, if they already exist.
-    volunteer: Option<Volunteer>,
+    /// The volunteer that the invite names, if they already exist, or whose code the token is.
+    owner: Option<Owner>,
     /// The host whose data folder was copied to this machine.
     original: Option<Host>,
     last: LastIds,
 }
 
 pub(crate) fn load(store: &dyn Store, enrol: &Enrol) -> Result<Loaded, StoreError> {
-    let invite = enrol.token.as_ref().map_or(Ok(None), |token| store.invite(token))?;
-    let volunteer = match invite.as_ref().map(|invite| &invite.role) {
-        Some(Role::Host { volunteer: Some(name) }) => store.volunteer_by_name(name)?,
-        Some(Role::Host { volunteer: None } | Role::Scientist) | None => None,
+    let (host, last) = (store.host_by_key(&enrol.key)?, store.last_ids()?);
+    let token = enrol.token.as_ref().filter(|_| host.is_none());
+    let invite = token.map_or(Ok(None), |token| store.invite(token))?;
+    let owner = match invite.as_ref().map(|invite| &invite.role) {
+        Some(Role::Host { volunteer: Some(name) }) => {
+            store.volunteer_by_name(name)?.map(|it| Owner::load(store, it.id)).transpose()?
+        }
+        Some(Role::Host { volunteer: None } | Role::Scientist) => None,
+        None => token.map_or(Ok(None), |code| Owner::of_code(store, code))?,
     };
     let original = enrol.copied_from.as_ref().map_or(Ok(None), |key| store.host_by_key(key))?;
-    let (host, last) = (store.host_by_key(&enrol.key)?, store.last_ids()?);
-    Ok(Loaded { host, invite, volunteer, original, last })
+    Ok(Loaded { host, invite, owner, original, last })
 }
 
 pub(crate) fn decide(loaded: Loaded, enrol: Enrol, cx: &Context<'_>) -> Decision {
@@ -66,7 +72,7 @@ fn validate(host: Option<&Host>, enrol: &Enrol) -> Result<(), Refusal> {
 }
 
 fn update_host(mut host: Host, enrol: Enrol, cx: &Context<'_>) -> Decision {
-    let reply = Reply::Enrolled { host: host.id, volunteer: host.volunteer };
+    let reply = Reply::Enrolled { host: host.id, volunteer: host.owner() };
     (host.nickname, host.block) = (enrol.nickname, enrol.block);
     host.capabilities = Arc::new(enrol.capabilities);
     host.seen_at = cx.now;
@@ -76,16 +82,30 @@ fn update_host(mut host: Host, enrol: Enrol, cx: &Context<'_>) -> Decision {
     Decision { reply, writes: vec![Write::PutHost(Box::new(host))] }
 }
 
-fn create_host(loaded: Loaded, enrol: Enrol, cx: &Context<'_>) -> Result<Decision, Refusal> {
-    let mut writes = Vec::new();
+/// The account that a new host joins.
+type Membership = (VolunteerId, Option<Box<LinkedAccount>>);
+
+/// Checks that a new host may enrol. Spends its invite or code, and may create its volunteer.
+fn admit(
+    loaded: Loaded,
+    enrol: &Enrol,
+    writes: &mut Vec<Write>,
+    cx: &Context<'_>,
+) -> Result<Membership, Refusal> {
+    let Loaded { invite, mut owner, original, last, .. } = loaded;
+    let code = enrol.token.filter(|_| invite.is_none());
+    let invite = admission::redeem(invite, cx);
+    let original = original.filter(|host| host.is_active() && !host.capabilities.is_browser());
     let mut name = None;
-    let original =
-        loaded.original.filter(|host| host.is_active() && !host.capabilities.is_browser());
-    let original = original.map(|host| host.volunteer);
-    let invite = admission::redeem(loaded.invite.clone(), cx);
-    let inherited = original.filter(|_| invite.is_err() && !cx.settings.open_enrolment);
-    if inherited.is_some() {
+    if let (Some(code), Some(owner)) = (code, &mut owner) {
+        owner.redeem(&code, 1, cx.now)?;
+        writes.push(Write::PutVolunteer(owner.volunteer.clone()));
+    } else if let Some(original) = original
+        && invite.is_err()
+        && (code.is_some() || !cx.settings.open_enrolment)
+    {
         // The copied invite was valid only for the original host, which now vouches for this one.
+        return Ok((original.owner(), original.linked));
     } else if enrol.token.is_some() {
         let invite = invite?;
         name = match &invite.role {
@@ -96,17 +116,22 @@ fn create_host(loaded: Loaded, enrol: Enrol, cx: &Context<'_>) -> Result<Decisio
     } else if !cx.settings.open_enrolment && !enrol.capabilities.is_browser() {
         return Err(Refusal::InviteNeeded);
     }
-    let existing = inherited.or_else(|| loaded.volunteer.map(|volunteer| volunteer.id));
-    let volunteer = existing.unwrap_or_else(|| {
-        let id = VolunteerId(loaded.last.volunteer + 1);
-        writes.push(Write::PutVolunteer(Volunteer { id, name, joined_at: cx.now }));
-        id
-    });
-    let host = HostId(loaded.last.host + 1);
+    if let Some(owner) = owner {
+        return Ok((owner.volunteer.id, owner.linked()));
+    }
+    let id = VolunteerId(last.volunteer + 1);
+    writes.push(Write::PutVolunteer(Volunteer::new(id, name, cx.now)));
+    Ok((id, None))
+}
+
+fn create_host(loaded: Loaded, enrol: Enrol, cx: &Context<'_>) -> Result<Decision, Refusal> {
+    let (host, mut writes) = (HostId(loaded.last.host + 1), Vec::new());
+    let (volunteer, linked) = admit(loaded, &enrol, &mut writes, cx)?;
     writes.push(Write::PutHost(Box::new(Host {
         id: host,
         key: enrol.key,
         volunteer,
+        linked,
         block: enrol.block,
         nickname: enrol.nickname,
         capabilities: Arc::new(enrol.capabilities),

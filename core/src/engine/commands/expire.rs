@@ -45,7 +45,7 @@ pub(crate) fn load(store: &dyn Store, cx: &mut Context<'_>) -> Result<Loaded, St
     let mut hosts = Vec::new();
     for host in store.hosts_due(cx.now, EXPIRE_HOSTS)? {
         if reopening.is_none() {
-            reopening = reopen::load(store, &mut rows, &host)?;
+            reopening = reopen::load(store, &mut rows, &host, cx)?;
         }
         expired.extend(host.leases.iter().filter(|lease| lease.is_due(cx.now)).map(|l| l.replica));
         hosts.push(host.id);

@@ -4,15 +4,17 @@
 //! It is a command and not a query, because only the engine knows the connected hosts and the
 //! run-time estimates. It writes nothing, and reads many hosts only if the job is blocked.
 
+mod time_left;
+
 use crate::api::refusal::Refusal;
 use crate::api::reply::Reply;
-use crate::base::id::{HostId, JobId};
+use crate::base::id::JobId;
 use crate::base::limits::JOBS_OPEN_MAX;
-use crate::base::time::Span;
 use crate::engine::state::context::{Context, Decision};
 use crate::host::Host;
 use crate::job::requirement::Misfit;
 use crate::job::{Job, JobState};
+use crate::query;
 use crate::query::{awaited_source, has_unstarted, quota_wait};
 use crate::schedule::forecast::{Forecast, Wait};
 use crate::store::{Store, StoreError};
@@ -25,7 +27,7 @@ use crate::unit::validate::Rule;
 /// Minimum number of connected hosts to read, even if fewer already show that the job can proceed.
 const CONNECTED_MIN: usize = 16;
 
-/// The number of units sampled to estimate the run time of the waiting ones.
+/// The number of ready units that are checked for an eligible host.
 const SAMPLES: u32 = 32;
 
 /// The active hosts, classified by whether they can run a job and are available.
@@ -50,6 +52,7 @@ pub(crate) fn decide(
 ) -> Result<Decision, StoreError> {
     let Some(job) = store.job(id)? else { return Ok(Decision::refuse(Refusal::UnknownJob(id))) };
     let forecast = match job.state {
+        _ if job.is_header() => workflow(store, &job, cx)?,
         JobState::Open | JobState::Settling(_) => forecast(store, &job, cx)?,
         JobState::Cancelling { .. }
         | JobState::Retrying { .. }
@@ -61,10 +64,10 @@ pub(crate) fn decide(
 
 fn forecast(store: &dyn Store, job: &Job, cx: &Context<'_>) -> Result<Forecast, StoreError> {
     if let Some(wait) = Wait::for_paused_job(job) {
-        return Ok(Forecast { left: None, waits: Some(wait) });
+        return Ok(wait.into());
     }
     if *cx.is_paused {
-        return Ok(Forecast { left: None, waits: Some(Wait::Paused) });
+        return Ok(Wait::Paused.into());
     }
     let has_unstarted = has_unstarted(store, job)?;
     let pool = load_pool(store, job, has_unstarted, cx)?;
@@ -73,7 +76,7 @@ fn forecast(store: &dyn Store, job: &Job, cx: &Context<'_>) -> Result<Forecast, 
         && let Some(source) = awaited_source(store, job)?
     {
         let waits = pool.host_wait(job).filter(Wait::needs_new_host);
-        return Ok(Forecast { left: None, waits: waits.or(Some(Wait::Source(source))) });
+        return Ok(waits.unwrap_or(Wait::Source(source)).into());
     }
     let mut waits = pool.error_wait(job, has_unstarted, cx).or_else(|| pool.host_wait(job));
     if waits.is_none() {
@@ -82,8 +85,21 @@ fn forecast(store: &dyn Store, job: &Job, cx: &Context<'_>) -> Result<Forecast, 
     if waits.is_none() {
         waits = quota_wait(store, job, &store.jobs_open(JOBS_OPEN_MAX)?)?;
     }
-    let left = if waits.is_none() { time_left(store, job, cx)? } else { None };
-    Ok(Forecast { left, waits })
+    Ok(match waits {
+        Some(wait) => wait.into(),
+        None => time_left::of_job(store, job, cx)?.map(Forecast::from).unwrap_or_default(),
+    })
+}
+
+/// Later stages wait for the first open one, so a workflow is blocked if that stage is.
+fn workflow(store: &dyn Store, header: &Job, cx: &Context<'_>) -> Result<Forecast, StoreError> {
+    let stages = query::stages(store, header)?;
+    let first = stages.iter().find(|stage| stage.state == JobState::Open);
+    let Some(first) = first else { return Ok(Forecast::default()) };
+    Ok(match forecast(store, first, cx)?.waits {
+        Some(wait) => wait.into(),
+        None => time_left::of_stages(store, &stages, cx)?.map(Forecast::from).unwrap_or_default(),
+    })
 }
 
 /// The number of different volunteers that must compute each unit.
@@ -200,38 +216,4 @@ impl HostPool {
         let wait = misfit.map(Wait::Misfit).or_else(|| self.shared_network());
         Ok(Some(wait.unwrap_or_else(|| Wait::Newcomer { joined: self.parties.count() })))
     }
-}
-
-/// Estimates the job's remaining time, assuming that the open jobs share all slots equally.
-fn time_left(store: &dyn Store, job: &Job, cx: &Context<'_>) -> Result<Option<Span>, StoreError> {
-    let running = cx.tracker.longest(job.id, cx.now);
-    if job.visible_counts().waiting == 0 {
-        return Ok(running);
-    }
-    let Some(unit_time) = mean_time(store, job, cx)? else { return Ok(None) };
-    let replicas = u64::from(job.counts.waiting) * u64::from(job.policy.quorum.max(1));
-    let jobs = store.jobs_open(JOBS_OPEN_MAX)?.iter().filter(|job| !job.is_paused()).count() as u64;
-    let total = unit_time.0.saturating_mul(replicas).saturating_mul(jobs.max(1));
-    let shared = Span(total / cx.tracker.slots() as u64);
-    // Generations run in sequence, however many slots there are.
-    let generations = job.workflow.generation_units.map_or(0, |units| job.counts.waiting / units);
-    let shared = shared.max(Span(unit_time.0.saturating_mul(generations.into())));
-    Ok(Some(shared.plus(unit_time).max(running.unwrap_or_default())))
-}
-
-/// The mean estimated run time of a sample of the unstarted units.
-fn mean_time(store: &dyn Store, job: &Job, cx: &Context<'_>) -> Result<Option<Span>, StoreError> {
-    let (from, total) = (job.order_at(), job.units_total);
-    let (mut sum, mut count) = (Span::ZERO, 0);
-    for sample in 0..SAMPLES.min(total - from) {
-        let at = u64::from(total - from) * u64::from(sample) / u64::from(SAMPLES.min(total - from));
-        let index = job.order.index(from + u32::try_from(at).unwrap_or(0), total);
-        if job.begun_ahead > 0 && store.unit(job.id.unit(index))?.is_some() {
-            continue;
-        }
-        // No host has the id 0, so this is the estimate for a host of average speed.
-        let Some(run) = cx.estimates.run_time(job.id, index, HostId(0)) else { return Ok(None) };
-        (sum, count) = (sum.plus(run), count + 1);
-    }
-    Ok((count > 0).then(|| Span(sum.0 / count)))
 }

@@ -11,6 +11,8 @@ use crate::engine::state::context::{Context, Decision};
 use crate::engine::state::rows::Rows;
 use crate::engine::trust::question;
 use crate::engine::work::draw;
+use crate::host::HostState;
+use crate::host::linked::LINKED_MAX;
 use crate::host::volunteer::Volunteer;
 use crate::store::{Store, StoreError, Write};
 
@@ -18,8 +20,10 @@ use crate::store::{Store, StoreError, Write};
 pub(crate) struct Loaded {
     rows: Rows,
     host: Option<HostId>,
-    /// The host's owner, if they have no other host that is not erased.
-    volunteer: Option<Volunteer>,
+    /// The volunteers of the host's account, if it has no other host that is not erased.
+    volunteers: Vec<Volunteer>,
+    /// The account's other hosts, if this one is suspended or revoked.
+    siblings: Vec<HostId>,
     /// One batch of the audits assigned to the host. Any others are reassigned when they time out.
     audits: Vec<UnitId>,
     /// Units whose disputes have a question assigned to the host.
@@ -29,13 +33,21 @@ pub(crate) struct Loaded {
 pub(crate) fn load(store: &dyn Store, forget: Forget) -> Result<Loaded, StoreError> {
     let Some(host) = store.host_by_key(&forget.key)? else { return Ok(Loaded::default()) };
     let mut loaded = Loaded { host: Some(host.id), ..Loaded::default() };
-    let (id, volunteer, is_forgotten) = (host.id, host.volunteer, host.is_forgotten());
+    let (id, volunteer, is_forgotten) = (host.id, host.owner(), host.is_forgotten());
+    let merged = host.linked.as_ref().map_or_else(|| vec![volunteer], |it| it.volunteers.clone());
+    let is_blocked = !host.is_active();
     loaded.rows.add_host(host);
     if is_forgotten {
         return Ok(loaded);
     }
     if store.hosts_of(volunteer, 2)? == [id] {
-        loaded.volunteer = store.volunteer(volunteer)?;
+        for volunteer in merged {
+            loaded.volunteers.extend(store.volunteer(volunteer)?);
+        }
+    } else if is_blocked {
+        loaded.siblings = store.hosts_of(volunteer, LINKED_MAX + 1)?;
+        loaded.siblings.retain(|other| *other != id);
+        loaded.siblings.iter().try_for_each(|other| loaded.rows.load_host(store, *other))?;
     }
     loaded.audits = draw::load_assigned(store, &mut loaded.rows, id)?;
     // `disputes_calling` lists the disputes that have a question for the host.
@@ -47,10 +59,19 @@ pub(crate) fn load(store: &dyn Store, forget: Forget) -> Result<Loaded, StoreErr
 }
 
 pub(crate) fn decide(loaded: Loaded, forget: Forget, cx: &mut Context<'_>) -> Decision {
-    let Loaded { mut rows, host, volunteer, audits, questions } = loaded;
+    let Loaded { mut rows, host, volunteers, siblings, audits, questions } = loaded;
     let Some(host) = host else { return Decision::refuse(Refusal::NeverEnrolled(forget.key)) };
     if rows.host(host).is_forgotten() {
         return Decision::reply_only(Reply::Forgotten { host, is_new: false });
+    }
+    // The account must not replace a blocked host by erasing it.
+    let until = match rows.host(host).state {
+        HostState::Suspended { until: Some(until), .. } => until,
+        HostState::Suspended { .. } | HostState::Active => cx.now.plus(cx.settings.rest_max),
+    };
+    for sibling in siblings {
+        let linked = rows.host_mut(sibling).linked_mut();
+        linked.locked_until = linked.locked_until.max(until);
     }
     rows.host_mut(host).forget(cx.now);
     if !rows.host(host).leases.is_empty() {
@@ -66,7 +87,7 @@ pub(crate) fn decide(loaded: Loaded, forget: Forget, cx: &mut Context<'_>) -> De
         question::cancel_pending(&mut rows, unit, |question, _| question.host == host, cx);
     }
     let mut writes = rows.into_writes();
-    writes.extend(volunteer.into_iter().flat_map(anonymise));
+    writes.extend(volunteers.into_iter().flat_map(anonymise));
     Decision { reply: Reply::Forgotten { host, is_new: true }, writes }
 }
 
@@ -74,7 +95,7 @@ pub(crate) fn decide(loaded: Loaded, forget: Forget, cx: &mut Context<'_>) -> De
 /// restore it, or let the same person join as a different volunteer.
 fn anonymise(mut volunteer: Volunteer) -> Vec<Write> {
     let name = volunteer.name.take();
-    volunteer.joined_at = Timestamp(0);
+    (volunteer.joined_at, volunteer.link, volunteer.recovery) = (Timestamp(0), None, None);
     let drop_invites = name.map(|volunteer| Write::DropInvites { volunteer });
     drop_invites.into_iter().chain([Write::PutVolunteer(volunteer)]).collect()
 }

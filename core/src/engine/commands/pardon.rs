@@ -8,6 +8,7 @@ use crate::api::refusal::Refusal;
 use crate::api::reply::Reply;
 use crate::base::id::HostId;
 use crate::base::limits::REASON_BYTES_MAX;
+use crate::base::time::Timestamp;
 use crate::engine::state::check;
 use crate::engine::state::context::{Context, Decision};
 use crate::engine::state::rows::Rows;
@@ -29,6 +30,9 @@ pub(crate) fn decide(mut rows: Rows, pardon: Pardon, cx: &mut Context<'_>) -> De
     let host = rows.host_mut(host);
     host.pardoned = Some(Box::new(Decided { at: cx.now, reason }));
     host.revoked = None;
+    if let Some(linked) = &mut host.linked {
+        (linked.banned, linked.locked_until) = (Vec::new(), Timestamp(0));
+    }
     if host.is_suspended() {
         reinstate(host, cx);
     }
@@ -39,5 +43,6 @@ fn validate(rows: &Rows, host: HostId, reason: &str) -> Result<(), Refusal> {
     check::text("reason", reason, REASON_BYTES_MAX)?;
     let row = rows.get_host(host).ok_or(Refusal::UnknownHost(host))?;
     check::not_erased(row)?;
-    if row.is_active() { Err(Refusal::NotSuspended(host)) } else { Ok(()) }
+    let is_locked = row.linked.as_ref().is_some_and(|linked| linked.locked_until > Timestamp(0));
+    if row.is_active() && !is_locked { Err(Refusal::NotSuspended(host)) } else { Ok(()) }
 }

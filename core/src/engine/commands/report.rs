@@ -89,6 +89,9 @@ fn report_one(
     if let (Outcome::Success { usage, .. }, None) = (&outcome, &replica.resumed_from) {
         cx.estimates.record(rows.job(id.unit.job), id.unit.index, host, *usage);
     }
+    if let Outcome::Success { usage, .. } | Outcome::AppError { usage, .. } = &outcome {
+        cx.estimates.record_pace(rows.job(id.unit.job), *usage, cx.now);
+    }
     fair_share::charge_report(rows, id, &outcome, cx);
     end_lease(rows, id, outcome, signed, cx);
     let Some(replica) = rows.replica_mut(id) else {

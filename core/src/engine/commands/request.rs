@@ -244,9 +244,9 @@ pub(crate) fn lease(
     if role.has_vote() {
         advance(rows, replica_id, cx);
     }
-    let run = cx.estimates.run_time(id.job, id.index, host).unwrap_or(PREFETCH);
-    cx.tracker.add_lease(rows.host(host), replica_id, run, cx.now);
-    LeaseGrant { resume_from, inputs, ..grant::new(lease, raised) }
+    let expected_cpu = cx.estimates.run_time(id.job, id.index, host);
+    cx.tracker.add_lease(rows.host(host), replica_id, expected_cpu.unwrap_or(PREFETCH), cx.now);
+    LeaseGrant { resume_from, inputs, expected_cpu, ..grant::new(lease, raised) }
 }
 
 /// Creates a replica that starts from scratch.
@@ -254,7 +254,7 @@ fn new_replica(number: u16, host: &Host, cx: &Context<'_>) -> Replica {
     Replica {
         number,
         host: host.id,
-        volunteer: host.volunteer,
+        volunteer: host.owner(),
         block: host.block,
         life: host.standing.life, // trust epoch
         is_voice: true,

@@ -25,7 +25,10 @@ pub(crate) fn active(host: &Host, now: Timestamp) -> Result<(), Refusal> {
         return Err(Refusal::HostRevoked { host: host.id, reason: revoked.reason.clone() });
     }
     match host.state {
-        HostState::Active => Ok(()),
+        HostState::Active => match host.banned_sibling() {
+            Some(banned) => Err(Refusal::AccountBanned { host: host.id, banned }),
+            None => Ok(()),
+        },
         HostState::Suspended { until, .. } => {
             let invalid = host.counters.invalid;
             let rest = until.map(|until| until.since(now));

@@ -8,5 +8,14 @@ use crate::job::raised_limits::RaisedLimits;
 pub(crate) fn new(lease: Lease, raised: RaisedLimits) -> LeaseGrant {
     let Lease { replica, deadline_at, hard_deadline_at, .. } = lease;
     let (resume_from, replay, inputs) = (None, None, None);
-    LeaseGrant { replica, deadline_at, hard_deadline_at, resume_from, replay, raised, inputs }
+    LeaseGrant {
+        replica,
+        deadline_at,
+        hard_deadline_at,
+        resume_from,
+        replay,
+        raised,
+        inputs,
+        expected_cpu: None,
+    }
 }

@@ -2,6 +2,7 @@
 //! on was suspended, or because the result was selected for a check.
 //!
 //! When a host is pardoned, its units are rechecked too, and confirmed results regain their credit.
+//! So are those of an account that was merged.
 //!
 //! The host's row stores a cursor into its units, and each `Expire` processes one batch.
 
@@ -10,7 +11,9 @@ use crate::base::id::{HostId, UnitId};
 use crate::base::limits::REOPEN_BATCH;
 use crate::engine::state::context::Context;
 use crate::engine::state::rows::Rows;
+use crate::engine::trust::linked::AccountRecheck;
 use crate::engine::unit::advance::{advance, count_as_open, recompute};
+use crate::engine::unit::duplicates::remove_duplicate_votes;
 use crate::engine::unit::settle::{ResultChange, update_host_stats};
 use crate::engine::unit::{blame, payment};
 use crate::host::Host;
@@ -28,6 +31,7 @@ pub(crate) struct Reopening {
     units: Vec<UnitId>,
     /// The start of the next batch, if there is one.
     next: Option<UnitId>,
+    account: AccountRecheck,
 }
 
 /// Loads the host's next batch of units, if it has any to recheck.
@@ -35,6 +39,7 @@ pub(crate) fn load(
     store: &dyn Store,
     rows: &mut Rows,
     host: &Host,
+    cx: &Context<'_>,
 ) -> Result<Option<Reopening>, StoreError> {
     let Some(from) = host.reopening.as_ref().map(|reopening| reopening.from) else {
         return Ok(None);
@@ -44,12 +49,22 @@ pub(crate) fn load(
     units.iter().try_for_each(|unit| rows.load_unit_and_hosts(store, *unit))?;
     let last = units.last().filter(|_| units.len() == REOPEN_BATCH);
     let next = last.map(|unit| unit.after());
-    Ok(Some(Reopening { host: host.id, units, next }))
+    let account = AccountRecheck::load(store, rows, host, cx)?;
+    Ok(Some(Reopening { host: host.id, units, next, account }))
 }
 
 /// Rechecks the batch, and advances the host's cursor.
 pub(crate) fn reopen(rows: &mut Rows, reopening: &Reopening, cx: &mut Context<'_>) {
+    reopening.account.share_ban(rows, reopening.host, cx);
     for unit in &reopening.units {
+        if rows.unit(*unit).is_some_and(has_result)
+            && reopening.account.needs_new_vote(rows, *unit, cx)
+        {
+            match rows.unit(*unit).and_then(|it| it.reused_from) {
+                Some(_) => discard_reused(rows, *unit, cx),
+                None => remove_duplicate_votes(rows, *unit),
+            }
+        }
         withdraw_final_verdicts(rows, *unit, cx);
         recheck(rows, *unit, cx);
     }

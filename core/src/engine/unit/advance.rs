@@ -7,6 +7,7 @@ use crate::base::id::{JobId, ReplicaId, UnitId};
 use crate::base::time::Timestamp;
 use crate::engine::state::context::{Change, Context};
 use crate::engine::state::rows::Rows;
+use crate::engine::unit::duplicates::remove_duplicate_votes;
 use crate::job::workflow::Scope;
 use crate::job::{Counts, JobState, Settling};
 use crate::unit::replica::{Failure, Replica, ReplicaState};
@@ -17,6 +18,7 @@ use crate::unit::{UnitState, WorkUnit};
 /// replicas must be loaded.
 pub(crate) fn advance(rows: &mut Rows, changed: ReplicaId, cx: &mut Context<'_>) {
     let id = changed.unit;
+    remove_duplicate_votes(rows, id);
     let tainted = rows.tainted_chains(id);
     let is_untainted = |replica: &Replica| !tainted.contains(&replica.chain);
     sampling::draw(rows, id, is_untainted, cx);

@@ -63,7 +63,7 @@ fn post_entry(rows: &mut Rows, id: ReplicaId, kind: Kind, at: Timestamp) {
     if replica.is_paid == is_paid {
         return;
     }
-    let (host, volunteer) = (replica.host, replica.volunteer);
+    let (host, volunteer) = (replica.host, rows.host(replica.host).volunteer);
     let amount = credit_for(rows, id, replica);
     if !is_paid && amount == MicroCredits(0) {
         // Nothing to revoke. This also preserves credit that old releases granted for time.

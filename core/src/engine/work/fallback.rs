@@ -85,8 +85,8 @@ impl Voters<'_> {
         let mut other_parties = Parties::default();
         if missing > 0 {
             self.scan(cx, |other| {
-                let is_new =
-                    !unit.knows(other.party()) && !other.party().is_same_party(host.party());
+                let is_new = !unit.attempts().any(|it| other.shares_party_with(it))
+                    && !other.party().is_same_party(host.party());
                 let is_present = cx.tracker.is_expected(other, self.job.policy.lease_ms, cx.now);
                 if is_new && is_present && !other.keeps_failing(self.job.id) {
                     other_parties.add(other);

@@ -14,6 +14,9 @@ const BANDS_MAX: u32 = 32;
 /// After a band's first report, each one corrects half of its error, capped at a factor of two.
 const SAMPLES_MAX: i32 = 2;
 
+/// An extrapolated trend changes a length at most 64-fold.
+const TREND_MAX: i32 = 6 * DOUBLE;
+
 /// The length model of one job.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Lengths {
@@ -66,6 +69,13 @@ impl Lengths {
     #[must_use]
     pub(super) fn estimate(&self, index: u32) -> Log {
         self.axes.iter().fold(self.base, |sum, axis| sum.times(axis.factor(axis.band_index(index))))
+    }
+
+    /// The factor by which the unit differs from its [estimate](Self::estimate) if the trend of
+    /// each axis continues into its bands without samples.
+    pub(super) fn trend(&self, index: u32) -> Log {
+        let trends = self.axes.iter().map(|axis| axis.trend(axis.band_index(index)));
+        trends.fold(Log::default(), Log::times)
     }
 
     /// Whether the unit's band has a sample on every axis.
@@ -130,6 +140,20 @@ impl Axis {
     fn band_index(&self, index: u32) -> usize {
         let at = u64::from(self.grid_axis.value(index)) * self.bands.len() as u64;
         usize::try_from(at / u64::from(self.grid_axis.count.max(1))).unwrap_or(0)
+    }
+
+    /// Extrapolates from the nearer half of the sampled bands to a band beyond them.
+    fn trend(&self, at: usize) -> Log {
+        let sampled = (0_i32..).zip(&self.bands).filter(|(_, band)| band.samples > 0);
+        let sampled: Vec<(i32, i32)> = sampled.map(|(at, band)| (at, band.factor.0)).collect();
+        let (at, middle) = (i32::try_from(at).unwrap_or(0), sampled.len() / 2);
+        let (edge, inner) = match sampled[..] {
+            [first, _, _, ..] if at < first.0 => (first, sampled[middle]),
+            [_, _, .., last] if at > last.0 => (last, sampled[middle]),
+            _ => return Log::default(),
+        };
+        let change = (edge.1 - inner.1) * (at - edge.0) / (edge.0 - inner.0);
+        Log(change.clamp(-TREND_MAX, TREND_MAX))
     }
 
     /// The factor of band `at`, or of the nearest band that has samples.

@@ -246,6 +246,12 @@ impl TrackedHost {
         replicas
     }
 
+    /// All leased replicas, each with the time for which it has run.
+    pub(super) fn elapsed(&self, now: Timestamp) -> impl Iterator<Item = (ReplicaId, Span)> {
+        let now = self.stalled_since.unwrap_or(now);
+        self.leases.iter().map(move |it| (it.replica, now.since(it.started_at.unwrap_or(now))))
+    }
+
     /// All leased replicas in execution order, each with its estimated remaining time.
     pub(super) fn pending(
         &self,

@@ -328,6 +328,7 @@ pub fn host(id: u64, deadlines: &[u64]) -> Host {
         enrolled_at: Timestamp(1_700_000_000_300),
         seen_at: Timestamp(1_700_000_000_400),
         forgotten_at: None,
+        linked: None,
     }
 }
 
@@ -384,7 +385,7 @@ pub fn job_stats(job: u64, host: u64) -> HostJobStats {
 #[must_use]
 pub fn volunteer(id: u64, name: Option<&str>) -> Volunteer {
     let name = name.map(str::to_owned);
-    Volunteer { id: VolunteerId(id), name, joined_at: Timestamp(1_700_000_000_500) }
+    Volunteer::new(VolunteerId(id), name, Timestamp(1_700_000_000_500))
 }
 
 /// An invite for each role.

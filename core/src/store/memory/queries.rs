@@ -226,7 +226,7 @@ impl Store for MemoryStore {
     }
 
     fn hosts_of(&self, volunteer: VolunteerId, limit: usize) -> Result<Vec<HostId>, StoreError> {
-        let matching = |host: &&Arc<Host>| host.volunteer == volunteer && !host.is_forgotten();
+        let matching = |host: &&Arc<Host>| host.owner() == volunteer && !host.is_forgotten();
         Ok(self.hosts.values().filter(matching).map(|host| host.id).take(limit).collect())
     }
 
@@ -274,6 +274,11 @@ impl Store for MemoryStore {
 
     fn volunteer(&self, id: VolunteerId) -> Result<Option<Volunteer>, StoreError> {
         Ok(self.volunteers.get(&id).map(|volunteer| Volunteer::clone(volunteer)))
+    }
+
+    fn volunteer_by_code(&self, code: &Digest) -> Result<Option<Volunteer>, StoreError> {
+        let volunteer = self.volunteers.values().find(|volunteer| volunteer.has_code(code));
+        Ok(volunteer.map(|volunteer| Volunteer::clone(volunteer)))
     }
 
     fn volunteer_by_name(&self, name: &str) -> Result<Option<Volunteer>, StoreError> {

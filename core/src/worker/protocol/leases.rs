@@ -45,6 +45,23 @@ pub struct Lease<R: Resources> {
     pub(super) inputs: Option<R::Inputs>,
 }
 
+impl<R: Resources> Lease<R> {
+    /// The progress in millionths that a run time of `cpu` suggests, if the program reports none. A
+    /// run that takes longer than expected keeps advancing, but never reaches the end.
+    #[must_use]
+    pub fn estimated_ppm(&self, cpu: Span) -> Option<u32> {
+        let expected = self.grant.lease.expected_cpu.filter(|_| self.progress_ppm == 0)?;
+        Some(estimated_ppm(cpu, expected))
+    }
+}
+
+fn estimated_ppm(cpu: Span, expected: Span) -> u32 {
+    let linear = u128::from(cpu.0) * 1_000_000 / u128::from(expected.0.max(1));
+    // Above 90 %, a hyperbola with the same slope approaches 99 %.
+    let excess = linear.saturating_sub(900_000);
+    u32::try_from(linear - excess + 90_000 * excess / (excess + 90_000)).unwrap_or(0)
+}
+
 /// A lease that is ready to run, with its job and inputs.
 #[derive(Debug)]
 pub struct Run<R: Resources> {
@@ -270,6 +287,19 @@ pub(super) fn local_grant(replica: ReplicaId) -> Grant {
         replay: None,
         raised: RaisedLimits::default(),
         inputs: None,
+        expected_cpu: None,
     };
     Grant { lease, keys: Vec::new(), inputs: None }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn estimated_progress_is_linear_and_never_complete() {
+        let at = |ms| estimated_ppm(Span(ms), Span(1_000));
+        assert_eq!([0, 500, 900, 990].map(at), [0, 500_000, 900_000, 945_000]);
+        assert!(at(2_000) < at(9_000) && at(u64::MAX) < 990_000);
+    }
 }

@@ -171,6 +171,7 @@ pub(super) fn lease() -> impl Strategy<Value = LeaseGrant> {
         |(replica, [deadline, hard], resume_from, replay, raised)| LeaseGrant {
             inputs: (deadline % 2 == 0).then(|| Digest::of(&hard.to_le_bytes())),
             raised,
+            expected_cpu: (hard % 2 == 1).then_some(Span(hard)),
             replica,
             deadline_at: Timestamp(deadline),
             hard_deadline_at: Timestamp(hard),

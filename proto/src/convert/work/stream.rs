@@ -2,10 +2,13 @@
 
 use bytes::Bytes;
 use manyhands_core::api::command::ReplicaReport;
+use manyhands_core::api::reply::Idle;
 use manyhands_core::api::reply::LeaseGrant;
 use manyhands_core::base::id::JobId;
 use manyhands_core::base::limits::BATCH_MAX;
+use manyhands_core::base::size::Size;
 use manyhands_core::base::time::Span;
+use manyhands_core::job::requirement::Misfit;
 use manyhands_core::trust::statement::Statement;
 use manyhands_core::worker::protocol::{
     Claim, Grant, Inbound, JobDescription, Outbound, Report, Want, Welcome,
@@ -51,7 +54,11 @@ pub fn inbound(
             Inbound::LostBlobs(digests.iter().take(BATCH_MAX).filter_map(decode).collect())
         }
         Message::Probe(v1::Probe {}) => Inbound::Probe,
-        Message::Welcome(_) | Message::Drain(_) | Message::Notices(_) => return None,
+        Message::Welcome(_)
+        | Message::Drain(_)
+        | Message::Notices(_)
+        | Message::NoWork(_)
+        | Message::Command(_) => return None,
     })
 }
 
@@ -79,6 +86,22 @@ impl From<Outbound> for worker_message::Message {
             }
             Outbound::Claim(claim) => Self::Claim(claim.into()),
         }
+    }
+}
+
+impl From<Idle> for v1::NoWork {
+    fn from(idle: Idle) -> Self {
+        let reason = match idle {
+            Idle::NothingFits(Misfit::Memory { needed_bytes, offered_bytes }) => {
+                let (needed, offered) = (Size(needed_bytes), Size(offered_bytes));
+                let reason = format!("a job needs {needed} of memory, and you offer {offered}");
+                return Self { reason, needed_bytes, offered_bytes };
+            }
+            Idle::NothingFits(misfit) => format!("no job can run here, because {misfit}"),
+            Idle::NoJobs | Idle::NothingLeft | Idle::NotAllSeen | Idle::Served => String::new(),
+            other => other.to_string(),
+        };
+        Self { reason, ..Self::default() }
     }
 }
 

@@ -113,6 +113,7 @@ fn host(id: u64, state: HostState) -> Host {
         enrolled_at: Timestamp(0),
         seen_at: Timestamp(0),
         forgotten_at: None,
+        linked: None,
     }
 }
 

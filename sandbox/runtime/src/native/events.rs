@@ -3,8 +3,9 @@
 use std::time::{Duration, Instant};
 
 use crate::checkpoint::Checkpointed;
+use crate::preview::Preview;
 
-/// The minimum time between progress events.
+/// The minimum time between progress events, and between previews.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// An event during a run.
@@ -22,6 +23,8 @@ pub enum RunEvent {
         /// The number of completed steps.
         step: u64,
     },
+    /// The guest has offered a picture of its state. Sent at most once a second.
+    Preview(Preview),
     /// A checkpoint has been synced to disk.
     Checkpointed {
         /// The new checkpoint.
@@ -31,22 +34,30 @@ pub enum RunEvent {
     },
 }
 
-/// Forwards events to the caller's callback, and rate-limits progress events.
+/// Forwards events to the caller's callback, and rate-limits progress and previews.
 pub(super) struct EventSink {
     on_event: Option<Box<dyn FnMut(RunEvent) + Send>>,
     last_progress_at: Instant,
+    last_preview_at: Option<Instant>,
     /// The number of completed steps.
     pub(super) step: u64,
 }
 
 impl EventSink {
     pub(super) fn new(on_event: Option<Box<dyn FnMut(RunEvent) + Send>>) -> Self {
-        Self { on_event, last_progress_at: Instant::now(), step: 0 }
+        Self { on_event, last_progress_at: Instant::now(), last_preview_at: None, step: 0 }
     }
 
     pub(super) fn emit(&mut self, event: RunEvent) {
         if let Some(on_event) = &mut self.on_event {
             on_event(event);
+        }
+    }
+
+    pub(super) fn emit_preview(&mut self, preview: Preview) {
+        if self.last_preview_at.is_none_or(|at| at.elapsed() >= PROGRESS_INTERVAL) {
+            self.last_preview_at = Some(Instant::now());
+            self.emit(RunEvent::Preview(preview));
         }
     }
 

@@ -72,7 +72,11 @@ fn call_host(
             .ok_or_else(|| wasmtime::Error::msg("the program does not export `memory`"))?,
     };
     let (bytes, data) = memory.data_and_store_mut(&mut *caller);
-    match call(&mut data.host, &mut GuestMemory::Direct(bytes)) {
+    let result = call(&mut data.host, &mut GuestMemory::Direct(bytes));
+    if let Some(preview) = data.host.preview.take() {
+        data.events.emit_preview(preview);
+    }
+    match result {
         Ok(()) => Ok(0),
         Err(Fault::Errno(errno)) => Ok(errno.0.into()),
         Err(Fault::Stop(stop)) => Err(wasmtime::Error::new(stop)),

@@ -7,6 +7,7 @@ use crate::diagnostics::MESSAGE_BYTES_MAX;
 use crate::errno::{Errno, Fault};
 use crate::files::{Device, copy_at};
 use crate::host::HostState;
+use crate::preview::Preview;
 use crate::wasi::memory::{Buffer, GuestMemory};
 use crate::wasi::path::{READ, WRITE};
 
@@ -17,6 +18,12 @@ const SEEK_END: u32 = 2;
 
 /// The C library writes a diagnostic message with fewer buffers than this.
 const MESSAGE_BUFFERS_MAX: u32 = 16;
+
+fn read_preview(memory: &GuestMemory<'_>, buffers: u32) -> Option<Preview> {
+    let buffer = memory.buffers(buffers, 1).ok()?.pop();
+    let buffer = buffer.filter(|buffer| buffer.length as usize <= Preview::BYTES_MAX)?;
+    Preview::parse(memory.slice(buffer.pointer, buffer.length).ok()?.into_owned().into())
+}
 
 impl HostState {
     pub(crate) fn fd_read(
@@ -91,6 +98,9 @@ impl HostState {
     ) -> Result<(), Fault> {
         if fd == 2 {
             self.diagnose_write(memory, buffers, count);
+        }
+        if fd == Preview::DESCRIPTOR && count == 1 {
+            self.preview = read_preview(memory, buffers);
         }
         if self.files.has_working_folder() {
             // Profile 2 detects a bad descriptor only when it writes a buffer.

@@ -40,6 +40,21 @@ pub(super) fn draw(canvas: &mut Canvas, layout: &Layout, scene: &Scene<'_>) {
     scale(canvas, layout);
 }
 
+/// Shows the volunteer a small waterfall of the data that is about to be searched.
+pub fn preview(plane: &Plane) {
+    let (width, height) = (256, 128);
+    let cells = |pixel: u16, pixels: u16, cells: usize| {
+        let [start, end] = [pixel, pixel + 1].map(|it| cells as u64 * u64::from(it));
+        let [start, end] = [start, end].map(|it| usize::try_from(it / u64::from(pixels)));
+        let start = start.unwrap_or(0);
+        start..end.unwrap_or(0).max(start + 1).min(cells)
+    };
+    manyhands_task::preview(width, height, |x, y| {
+        let (rows, channels) = (cells(y, height, plane.rows()), cells(x, width, plane.channels()));
+        heat((brightest(plane, rows, channels) - DARKEST) / (BRIGHTEST - DARKEST))
+    });
+}
+
 /// The maximum of the cells under a pixel, so that a line one channel wide stays visible.
 fn brightest(plane: &Plane, rows: std::ops::Range<usize>, channels: std::ops::Range<usize>) -> f32 {
     let cells = rows.flat_map(|row| plane.row(row)[channels.clone()].iter().copied());

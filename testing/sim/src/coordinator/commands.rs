@@ -10,7 +10,7 @@ use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::api::settings::Settings;
 use manyhands_core::base::digest::Digest;
-use manyhands_core::base::id::UnitId;
+use manyhands_core::base::id::{JobId, UnitId};
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::engine::Engine;
 use manyhands_core::store::memory::MemoryStore;
@@ -103,6 +103,15 @@ impl Coordinator {
     pub fn assimilated(&mut self, units: Vec<UnitId>, now: Timestamp) -> Result<(), Fault> {
         match self.execute(Command::Assimilate(units), now)? {
             None | Some(Reply::Assimilated(_)) => Ok(()),
+            Some(other) => Err(unexpected_reply(other)),
+        }
+    }
+
+    /// The estimated time until a job ends, if there is one.
+    pub(crate) fn time_left(&mut self, job: JobId, now: Timestamp) -> Result<Option<Span>, Fault> {
+        match self.run_command(Command::Foresee(job), now)? {
+            None => Ok(None),
+            Some(Reply::Foreseen(forecast)) => Ok(forecast.left),
             Some(other) => Err(unexpected_reply(other)),
         }
     }

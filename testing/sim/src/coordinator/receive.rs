@@ -54,7 +54,11 @@ impl Coordinator {
         if let Uplink::Hello { key, hello } = message {
             // Ignore a duplicated `Hello`, which would revoke the leases granted since the first.
             if connection > current {
-                self.open_session(index, connection, enrolment(index, key, population), now)?;
+                let enrol = enrolment(index, key, population);
+                if population.attack.links {
+                    self.link(index, &enrol, now)?;
+                }
+                self.open_session(index, connection, enrol, now)?;
                 self.reconcile(index, hello, now)?;
             }
             return Ok(());
@@ -87,6 +91,9 @@ impl Coordinator {
             Uplink::Message(Outbound::Renew(renewals)) => self.renew(host, renewals, now)?,
             Uplink::Message(Outbound::Reports { batch, reports }) => {
                 self.report(index, ReportBatch { id: batch, reports }, population, now)?;
+                if population.attack.links {
+                    self.merge(index, host, now)?;
+                }
             }
             Uplink::Bye => {
                 self.end_session(index);

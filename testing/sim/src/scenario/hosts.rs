@@ -104,6 +104,7 @@ pub struct HostFaults {
 /// A host's deliberate misbehaviour. The options can be combined.
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
+#[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
 pub struct Attack {
     /// When the host lies.
     pub lies: Lies,
@@ -131,6 +132,9 @@ pub struct Attack {
     pub asked: DisputeResponse,
     /// If set, a suspended host rejoins under a new identity after this delay.
     pub returns_after: Option<Time>,
+    /// Whether the host merges its account with an accomplice's after it has voted, and tries to
+    /// bring each new identity into its account with a recovery code.
+    pub links: bool,
 }
 
 /// When a host confirms an accomplice's lie.
@@ -254,6 +258,7 @@ impl Default for Attack {
             asked: DisputeResponse::Repeats, // behaviour in a dispute
             loyal: Loyal::Always,
             returns_after: None,
+            links: false,
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Sets up a [`World`] and handles its events in order of time.
 
+use manyhands_core::base::id::JobId;
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::store::Store as _;
 
@@ -141,6 +142,12 @@ impl<'a> World<'a> {
             self.step()?;
         }
         Ok(())
+    }
+
+    /// Runs until `at`, and returns the engine's estimate of a job's remaining time.
+    pub(crate) fn time_left_at(&mut self, job: JobId, at: Span) -> Result<Option<Span>, Failure> {
+        self.run_until(at)?;
+        self.coordinator.time_left(job, Timestamp(0).plus(at)).map_err(|fault| self.failure(fault))
     }
 
     /// Handles the next event. Returns `false` if there is none.

@@ -49,6 +49,7 @@ const ATTACKERS: &[(&str, &str)] = &[
     ("poisoners", "poisoned checkpoints"),
     ("traitors", "earn-then-betray"),
     ("whitewashers", "whitewashing"),
+    ("linkers", "links and merges accounts"),
     ("sybils", "sybil burst"),
     (LATE_SYBILS, "late sybil burst"),
     ("adaptive", "adaptive"),

@@ -149,6 +149,7 @@ impl Link {
             held: protocol.hello().held.into_iter().map(Into::into).collect(),
             claims: Vec::new(),
             process: Bytes::copy_from_slice(&self.process),
+            shows_no_work: false,
         });
         self.io.send_frame(Out::Work(v1::WorkerMessage { message: Some(hello) }));
     }

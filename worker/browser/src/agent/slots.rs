@@ -22,7 +22,7 @@ pub(super) struct Assignment {
     pub(super) replica: ReplicaId,
     /// The step from which the run started. `None` until it has started.
     pub(super) first_step: Option<u64>,
-    started_at: Timestamp,
+    pub(super) started_at: Timestamp,
     /// When the run is killed: at its time limit, or shortly after a pause.
     deadline: Timestamp,
     can_checkpoint: bool,

@@ -42,16 +42,18 @@ impl Status {
         protocol: &Protocol<Browser>,
         link: &Link,
         slots: &Slots,
+        now: Timestamp,
     ) -> String {
         if std::mem::replace(&mut self.finished, slots.finished) != slots.finished {
             self.error = None;
         }
         let runs = slots.running().filter_map(|run| {
             let lease = protocol.leases().get(run.replica)?;
+            let estimate = lease.estimated_ppm(now.since(run.started_at));
             Some(json!({
                 "job": lease.job.as_ref()?.manifest.draft().name,
                 "submitter": protocol.jobs().description(run.replica.unit.job)?.submitter_name,
-                "ppm": lease.progress_ppm,
+                "ppm": estimate.unwrap_or(lease.progress_ppm),
                 "firstStep": run.first_step?,
             }))
         });

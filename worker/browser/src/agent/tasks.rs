@@ -23,6 +23,8 @@ pub(super) enum Completion {
     Task(TaskId, TaskResult),
     /// The coordinator's record of this host, with its totals.
     Totals(Option<v1::Host>),
+    /// A link that signs this tab in to the site.
+    Login(Option<String>),
 }
 
 type RunningTask = (Option<TaskId>, Pin<Box<dyn Future<Output = Completion>>>);
@@ -47,6 +49,15 @@ impl Tasks {
         let (io, rows) = (Rc::clone(&self.io), spool.rows());
         let recover = async move { Completion::Recovered(rows.recover(&io).await) };
         self.running.push((None, Box::pin(recover)));
+    }
+
+    pub(super) fn log_in(&mut self) {
+        let io = Rc::clone(&self.io);
+        let login = async move {
+            let reply = io.call(v1::tab_call::Request::Login(v1::LoginRequest {})).await;
+            Completion::Login(reply.ok().and_then(|it| Some(v1::LoginReply::decode(it).ok()?.link)))
+        };
+        self.running.push((None, Box::pin(login)));
     }
 
     pub(super) fn fetch_totals(&mut self) {

@@ -157,7 +157,7 @@ fn describe_isolation(isolation: &[IsolationLayer]) -> String {
 }
 
 /// Wraps a paragraph to the screen's width, to the right of its label.
-fn paragraph(label: &str, body: &str) -> String {
+pub(super) fn paragraph(label: &str, body: &str) -> String {
     let mut lines = vec![format!("{label:<MARGIN$}")];
     let mut is_first = true;
     for word in body.split(' ').flat_map(split_long_word) {

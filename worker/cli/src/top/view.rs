@@ -61,8 +61,10 @@ impl View {
     }
 
     pub(super) fn draw(&self, frame: &mut Frame<'_>) {
+        let has_science = self.snapshot.as_ref().is_some_and(|it| it.science().next().is_some());
+        let header = Constraint::Length(if has_science { 5 } else { 3 });
         let [header, body, footer] =
-            Layout::vertical([Constraint::Length(3), Constraint::Min(0), Constraint::Length(1)])
+            Layout::vertical([header, Constraint::Min(0), Constraint::Length(1)])
                 .areas(frame.area());
         match &self.snapshot {
             Some(snapshot) => {
@@ -84,11 +86,17 @@ impl View {
             connection,
         ]);
         let governor = &snapshot.governor;
-        let prefix = if governor.is_draining { "shutting down; " } else { "" };
         let style = if governor.slots == 0 { self.theme.bad() } else { self.theme.good() };
-        let sentence = format!("{prefix}{}", plain(&governor.sentence));
-        let mut lines = vec![title, Line::styled(sentence, style)];
+        let mut state = vec![Span::styled(plain(&snapshot.state_line()), style)];
+        if !snapshot.headline.title.is_empty() && governor.slots > 0 && governor.reason.is_some() {
+            state.push(Span::styled(
+                format!(" ({})", plain(&governor.sentence)),
+                self.theme.faint(),
+            ));
+        }
+        let mut lines = vec![title, Line::from(state)];
         lines.extend(snapshot.error_line().map(|it| Line::styled(plain(&it), self.theme.bad())));
+        lines.extend(snapshot.science().next().map(|it| Line::raw(plain(&it.to_string()))));
         let paragraph = Paragraph::new(lines);
         frame.render_widget(paragraph.wrap(Wrap { trim: true }), area);
     }

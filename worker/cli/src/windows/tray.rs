@@ -216,25 +216,18 @@ fn describe(snapshot: &Snapshot) -> View {
     // `wish` is the last command from the machine's owner.
     let (governor, command) = (&snapshot.governor, snapshot.governor.wish);
     let running = snapshot.projects.iter().map(|project| project.slots).sum::<usize>();
-    let is_connected = snapshot.projects.iter().any(|it| it.coordinator.is_connected);
     let disconnected = snapshot.projects.iter().filter(|it| !it.coordinator.is_connected);
     let problems = disconnected.filter_map(|it| {
         let (refusal, outage) = (&it.coordinator.refused, &it.coordinator.away);
         let reason = refusal.as_ref().or(outage.as_ref())?;
         Some(menu::line(&format!("{}: {reason}", it.name)))
     });
-    let status = match (governor.slots, running) {
-        (0, _) => governor.sentence.clone(), // the reason for not computing
-        (_, 1) => "Computing 1 unit".to_owned(),
-        (_, 2..) => format!("Computing {running} units"),
-        (_, 0) if is_connected => "Waiting for work".to_owned(),
-        (_, 0) => "Not connected".to_owned(),
-    };
+    let science = snapshot.science().next().map(|it| menu::line(&it.to_string()));
     View {
-        problems: problems.collect(),
+        details: science.into_iter().chain(problems).collect(),
         is_computing: governor.slots > 0 && running > 0,
         is_paused: Some(matches!(command, OwnerCommand::Pause | OwnerCommand::Snooze { .. })),
-        ..View::with_status(&status)
+        ..View::with_status(&snapshot.state_line())
     }
 }
 

@@ -1,7 +1,9 @@
 //! The per-project part of a snapshot.
 
+use std::fmt;
 use std::iter::Sum;
 
+use manyhands_proto::v1;
 use serde::{Deserialize, Serialize};
 
 /// One project that this machine computes for.
@@ -9,6 +11,15 @@ use serde::{Deserialize, Serialize};
 pub struct ProjectSummary {
     /// The configured name, or else the coordinator's address.
     pub name: String,
+    /// The name to display: the configured one, or else the project's own, or else the address.
+    #[serde(default)]
+    pub title: String,
+    /// The public descriptions of the jobs that it runs here, or else of some others.
+    #[serde(default)]
+    pub science: Vec<Showcase>,
+    /// A number that changes with the newest picture that one of its programs has offered.
+    #[serde(default)]
+    pub preview: Option<u64>,
     /// The project's relative share of the machine.
     pub share: u32,
     /// The connection to its coordinator.
@@ -21,6 +32,38 @@ pub struct ProjectSummary {
     pub computed_ms: u64,
     /// The credit earned in this project.
     pub credit: Credit,
+}
+
+/// What a scientist has made public about a job.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Showcase {
+    /// The job's number.
+    pub job: u64,
+    /// The title.
+    pub title: String,
+    /// The summary; may be empty.
+    pub summary: String,
+    /// An HTTP or HTTPS URL; may be empty.
+    pub link: String,
+    /// Whether the job has a picture.
+    pub has_picture: bool,
+}
+
+impl From<v1::Showcase> for Showcase {
+    fn from(v1::Showcase { job, title, summary, link, has_picture }: v1::Showcase) -> Self {
+        Self { job, title, summary, link, has_picture }
+    }
+}
+
+impl fmt::Display for Showcase {
+    /// One line.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.title)?;
+        if !self.summary.is_empty() {
+            write!(f, ": {}", self.summary)?;
+        }
+        if self.link.is_empty() { Ok(()) } else { write!(f, " ({})", self.link) }
+    }
 }
 
 /// The connection to a coordinator.

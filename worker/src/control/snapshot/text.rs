@@ -4,9 +4,24 @@ use std::fmt;
 
 use manyhands_core::base::time::Span;
 
-use super::{Backlog, Coordinator, ProjectSummary, Slot, SlotState, Snapshot, Work};
+use super::{Backlog, Coordinator, ProjectSummary, Showcase, Slot, SlotState, Snapshot, Work};
 
 impl Snapshot {
+    /// The state in one line. Workers of earlier releases have only the governor's sentence.
+    #[must_use]
+    pub fn state_line(&self) -> String {
+        match self.headline.title.is_empty() {
+            true => self.governor.sentence.clone(),
+            false => self.headline.to_string(),
+        }
+    }
+
+    /// The public descriptions of all projects, starting with those that occupy a slot.
+    pub fn science(&self) -> impl Iterator<Item = &Showcase> {
+        let (busy, idle): (Vec<_>, Vec<_>) = self.projects.iter().partition(|it| it.slots > 0);
+        busy.into_iter().chain(idle).flat_map(|project| &project.science)
+    }
+
     /// The last error with its age, as one line.
     #[must_use]
     pub fn error_line(&self) -> Option<String> {
@@ -19,7 +34,14 @@ impl Snapshot {
 impl fmt::Display for Snapshot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { held: backlog, blind: inactive_rules, .. } = self;
-        writeln!(f, "{}", self.governor.sentence)?;
+        writeln!(f, "{}", self.state_line())?;
+        self.science().try_for_each(|showcase| writeln!(f, "science: {showcase}"))?;
+        if !self.headline.title.is_empty() {
+            writeln!(f, "policy: {}", self.governor.sentence)?;
+        }
+        if self.allows_remote {
+            writeln!(f, "remote control: allowed")?;
+        }
         match self.projects.as_slice() {
             [_, _, ..] => self.projects.iter().try_for_each(|project| write!(f, "{project}"))?,
             _ => write!(f, "{}", self.coordinator)?,
@@ -78,7 +100,8 @@ impl fmt::Display for Coordinator {
 impl fmt::Display for ProjectSummary {
     /// One line, which is shown only if the machine has several projects.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { name, share, slots, units, computed_ms, .. } = self;
+        let Self { name, title, share, slots, units, computed_ms, .. } = self;
+        let name = if title.is_empty() { name } else { title };
         // Round down to whole seconds.
         let computed = Span(computed_ms / 1_000 * 1_000);
         write!(f, "{name} (share {share}): CPU time {computed}, ")?;
@@ -89,10 +112,11 @@ impl fmt::Display for ProjectSummary {
 impl fmt::Display for Slot {
     /// One line, or nothing for a free slot.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Some(Work { replica, job, submitter, progress_ppm, .. }) = &self.work else {
+        let Some(work @ Work { replica, job, submitter, .. }) = &self.work else {
             return Ok(());
         };
-        let percent = progress_ppm / 10_000;
+        let about = if work.estimated_ppm.is_some() { "about " } else { "" };
+        let percent = work.estimated_ppm.unwrap_or(work.progress_ppm) / 10_000;
         let state = match self.state {
             SlotState::Free | SlotState::Running => "",
             SlotState::Saving => ", checkpointing",
@@ -100,7 +124,10 @@ impl fmt::Display for Slot {
             SlotState::Emptied => ", suspended, memory released",
         };
         let number = self.number;
-        writeln!(f, "slot {number}: {job} by {submitter}, replica {replica}, {percent} %{state}")
+        writeln!(
+            f,
+            "slot {number}: {job} by {submitter}, replica {replica}, {about}{percent} %{state}"
+        )
     }
 }
 

@@ -35,6 +35,21 @@ pub(super) fn buttons(cx: &Context, stages: &[Job]) -> Markup {
     }
 }
 
+/// The forms for the public description. An operator can only remove it.
+pub(super) fn description(cx: &Context, access: &Access, current: Option<&v1::Showcase>) -> Markup {
+    let v1::Showcase { title, summary, link, .. } = &current.cloned().unwrap_or_default();
+    let fields = html! {
+        (field(cx.t("Title"), "title", title)) (field(cx.t("Summary"), "summary", summary))
+        (field(cx.t("Web address"), "link", link))
+    };
+    html! { @if access.is_submitter || current.is_some() { section {
+        h2 { (cx.t("Public description")) }
+        p { (cx.t("Everybody sees this, on the site and on the computers that run the job.")) }
+        @if access.is_submitter { (form("describe", cx.t("Save"), &fields)) }
+        @if current.is_some() { (action_button("undescribe", cx.t("Remove the description"))) }
+    } } }
+}
+
 /// The forms to cite a paper and to publish the results.
 pub(super) fn sharing(cx: &Context, access: &Access, paper: Option<&Paper>) -> Markup {
     let (title, address) = paper.map_or(("", ""), |paper| (&paper.title, &paper.address));
@@ -76,6 +91,15 @@ pub(crate) async fn handle(cx: &Context) -> PageResult {
             let is_public = action == "publish";
             cx.require(access.is_submitter || !is_public)?;
             cx.site.community.write(move |db| papers::set_published(db, id, is_public)).await?;
+        }
+        "describe" => {
+            cx.require(access.is_submitter)?;
+            let [title, summary, link] = ["title", "summary", "link"].map(|it| cx.field(it).into());
+            let showcase = v1::Showcase { job, title, summary, link, has_picture: false };
+            cx.site.community.describe(&showcase, None).await?;
+        }
+        "undescribe" => {
+            cx.site.community.describe(&v1::Showcase { job, ..Default::default() }, None).await?;
         }
         "cite" => {
             let hint =

@@ -13,7 +13,7 @@ use tonic::Status;
 use super::access::Access;
 use super::{actions, graph, results};
 use crate::community::papers;
-use crate::pages::jobs;
+use crate::pages::{jobs, showcase};
 use crate::widgets::{credits, date_time, facts, number, paper_list, sentence};
 use crate::{Context, PageResult, layout};
 
@@ -34,9 +34,11 @@ pub(crate) async fn show(cx: &Context) -> PageResult {
         description.clone_from(&manifest.draft().description);
         units = Some(results::list(cx, &access.results, &manifest).await?);
     }
+    let showcases = showcase::read(cx, vec![id]).await?;
     let url = |file: &str| format!("/jobs/{id}/{file}");
     let content = html! {
         h1 { bdi { (total.name) } }
+        (showcase::card(cx, &showcases, id))
         @if !description.is_empty() { p { bdi { (description) } } }
         section {
             div data-live { (summary) }
@@ -66,6 +68,7 @@ pub(crate) async fn show(cx: &Context) -> PageResult {
             @if let Some(units) = units { div data-live { (units) } }
             @else { p.faint { (cx.t("The results of this job are not public.")) } }
         }
+        @if access.may_manage(cx) { (actions::description(cx, &access, showcases.first())) }
         @if access.may_manage(cx) { (actions::sharing(cx, &access, paper.as_ref())) }
     };
     Ok(layout::page(cx, &total.name, &content))

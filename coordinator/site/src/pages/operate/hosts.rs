@@ -27,7 +27,7 @@ pub(crate) async fn suspended(cx: &Context) -> PageResult {
 }
 
 fn is_excluded(host: &Host) -> bool {
-    host.is_suspended() || host.revoked.is_some()
+    !host.is_active() && !host.is_forgotten()
 }
 
 async fn filtered_list(cx: &Context, title: &str, is_listed: fn(&Host) -> bool) -> PageResult {
@@ -81,6 +81,7 @@ fn state(cx: &Context, host: &Host) -> Markup {
                 Some(until) => (cx.format("suspended until {}", &[&date_time(*until)])),
                 None => (cx.t("suspended permanently")),
             } },
+            _ if host.banned_sibling().is_some() => span.bad { (cx.t("blocked")) },
             _ if cx.site.grid.is_connected(host.id) => span.good { (cx.t("online")) },
             _ => span.faint { (cx.t("offline")) },
         }
@@ -96,7 +97,7 @@ pub(crate) async fn show(cx: &Context) -> PageResult {
     let explanation = cx.explain(About::Host(id.0)).await?;
     let (machine, counters) = (&host.capabilities, &host.counters);
     let details = [
-        (cx.t("Volunteer"), host.volunteer.0.to_string()),
+        (cx.t("Volunteer"), host.owner().0.to_string()),
         (cx.t("Last seen"), date_time(host.seen_at)),
         (cx.t("Cores"), format!("{} × {}", machine.slots, Size(machine.memory_bytes))),
         (cx.t("System"), format!("{} {}", machine.os, machine.isa)),

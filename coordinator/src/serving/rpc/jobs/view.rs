@@ -66,7 +66,7 @@ pub(super) async fn listed(
     }
 }
 
-/// The message for a header. Later stages wait for the first open one, so that gives the forecast.
+/// The message for a header, with the totals and the forecast of its workflow.
 async fn summary(
     shared: &Shared,
     header: &Job,
@@ -75,12 +75,7 @@ async fn summary(
 ) -> Result<v1::Job, Status> {
     let manifest = stages.last().map_or(header.manifest, |last| last.manifest);
     let summary = Job { manifest, ..header.summary(stages) };
-    let mut open = stages.iter().filter(|it| !it.is_ended() && summary.state == JobState::Open);
-    let mut expected = match open.next() {
-        Some(first) => timely_forecast(shared, first, deadline).await?,
-        None => Forecast::default(),
-    };
-    expected.left.take_if(|_| open.next().is_some());
+    let expected = timely_forecast(shared, &summary, deadline).await?;
     Ok(v1::Job {
         is_header: true,
         is_updating: stages.iter().any(Job::is_updating),
@@ -106,14 +101,24 @@ async fn timely_forecast(
     timeout_at(deadline, forecast(shared, job.id)).await.unwrap_or(Ok(Forecast::default()))
 }
 
-fn convert(shared: &Shared, job: Job, Forecast { left, waits }: Forecast) -> v1::Job {
+fn convert(shared: &Shared, job: Job, Forecast { left, range, waits }: Forecast) -> v1::Job {
     let outage = shared.outage_message().filter(|_| job.state == JobState::Open);
     let waits_for = outage.or_else(|| waits.map(|wait| wait.to_string())).unwrap_or_default();
     let (keep, grace) = (shared.config.keep, shared.config.keep_grace);
     let kept_until = keep.kept_until(&job, grace, clock::engine::now());
     let (left_ms, kept_until_ms) = (left.map(|left| left.0), kept_until.map(|at| at.0));
     let (warnings, awaits_fetch) = (warnings(shared, [&job]), keep.awaits_fetch(&job));
-    v1::Job { left_ms, waits_for, kept_until_ms, warnings, awaits_fetch, ..job.into() }
+    let (left_min_ms, left_max_ms) = range.map(|(min, max)| (min.0, max.0)).unzip();
+    v1::Job {
+        left_ms,
+        left_min_ms,
+        left_max_ms,
+        waits_for,
+        kept_until_ms,
+        warnings,
+        awaits_fetch,
+        ..job.into()
+    }
 }
 
 /// Warnings about damaged files, expiring results and exhausted upload budgets.

@@ -112,6 +112,7 @@ pub(super) async fn welcome(
         has_swarm: session.shared.origin.is_some(),
         coordinators: session.shared.coordinators().map(Into::into),
         takes_back: true, // accepts returned leases
+        has_remote_control: session.shared.config.site.is_some(),
     };
     session.send(Out::Welcome(welcome)).await?;
     claims::handle_initial(session, claims, &mut held).await?;

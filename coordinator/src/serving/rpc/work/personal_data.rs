@@ -19,30 +19,27 @@ pub(super) async fn export(shared: &Shared, key: PublicKey) -> Result<v1::KeptRe
         return Err(unexpected_reply());
     };
     let connected = shared.hub.is_connected(data.host.id);
-    let owner = data.host.volunteer;
+    let (host, owner) = (data.host.id, data.host.owner());
     let mut reply = v1::KeptReply { addresses: shared.peers.addresses(key), ..(*data).into() };
     if let Some(host) = &mut reply.host {
         host.connected = connected;
     }
-    if let Some(community) = &shared.community {
-        let profile = community.profile(owner).await?;
-        (reply.site_name, reply.team) = (profile.name, profile.team);
-    }
+    let profile = shared.community.profile(owner).await?;
+    (reply.site_name, reply.team) = (profile.name, profile.team);
+    (reply.computer_name, reply.is_listed) = shared.community.computer(host).await?;
     Ok(reply)
 }
 
 /// Erases the host's data from the store, from memory and from the community database.
-pub(super) async fn erase(shared: &Shared, key: PublicKey) -> Result<v1::ForgetReply, Status> {
+pub(crate) async fn erase(shared: &Shared, key: PublicKey) -> Result<v1::ForgetReply, Status> {
     let reply = shared.execute(Command::Forget(Forget { key: engine_key(key) })).await?;
     let Reply::Forgotten { host, is_new } = reply else { return Err(unexpected_reply()) };
     shared.callers.invalidate(key);
     shared.peers.leave(key);
-    if let Some(community) = &shared.community {
-        let departed = shared.read(move |store| {
-            departed_volunteers(store, store.host(host)?.map(|host| host.volunteer))
-        });
-        community.erase_profiles(departed.await?).await?;
-    }
+    let departed = shared
+        .read(move |store| departed_volunteers(store, store.host(host)?.map(|it| it.owner())));
+    shared.community.erase_profiles(departed.await?).await?;
+    shared.community.erase_computer(host).await?;
     if is_new {
         tracing::info!(%host, "erased a host's data at its owner's request");
     }

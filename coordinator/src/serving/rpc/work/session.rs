@@ -22,6 +22,7 @@ use tokio::sync::{broadcast, mpsc, oneshot};
 use tonic::Status;
 
 use super::demand::Demand;
+use super::remote::OwnerChannel;
 use super::reports::{Batch, Credit};
 use super::sent_leases::SentLeases;
 use crate::engine::{EngineError, HostConnection};
@@ -72,6 +73,7 @@ pub(super) struct Session {
     /// Jobs that were described to the worker, and have not ended since.
     pub(super) known_jobs: BTreeSet<JobId>,
     pub(super) ended_jobs: broadcast::Receiver<JobId>,
+    pub(super) owner: OwnerChannel,
     /// A liveness probe, which the worker's next message answers.
     pub(super) probe: Option<oneshot::Sender<()>>,
 }

@@ -14,7 +14,7 @@ use manyhands_core::api::command::{Command, Report};
 use manyhands_core::api::offers::Miss;
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Reply, Reported};
-use manyhands_core::base::id::ReplicaId;
+use manyhands_core::base::id::{JobId, ReplicaId};
 use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_proto::v1::coordinator_message::Message as Out;
@@ -25,6 +25,7 @@ use tokio::time::{sleep, timeout};
 use tonic::Status;
 
 use super::demand::Demand;
+use super::remote::{OwnerChannel, command_due};
 use super::reports::{Batch, Credit, Validated};
 use super::sent_leases::SentLeases;
 use super::session::{Caller, CommandResult, Outbound, Purpose, Session};
@@ -77,12 +78,17 @@ pub(super) async fn serve(
         demand: Demand::default(),
         sent: SentLeases::default(),
         known_jobs: BTreeSet::new(),
+        owner: OwnerChannel::new(greeting.shows_no_work),
         probe: None,
     };
     session.announce_presence().await?;
     Box::pin(hello::welcome(&mut session, &host, greeting.held, greeting.claims)).await?;
     session.request_missed_assignment().await?;
     let result = session.run(inbound).await;
+    if session.owner.is_controlled && !superseded.is_cancelled() {
+        Box::pin(session.store_status(v1::RemoteStatus::default())).await;
+    }
+    drop(session);
     if !superseded.is_cancelled() {
         // This fails only if the engine is stopping, which discards all presence anyway.
         drop(engine.send(Command::Go(host.id)).await);
@@ -91,7 +97,7 @@ pub(super) async fn serve(
 }
 
 impl Session {
-    async fn run(mut self, mut inbound: Inbound) -> Result<(), Status> {
+    async fn run(&mut self, mut inbound: Inbound) -> Result<(), Status> {
         let draining = self.shared.draining.clone();
         let superseded = self.connection.superseded.clone();
         let dismissed = self.connection.dismissed.clone(); // cancelled if the host's data is erased
@@ -128,9 +134,10 @@ impl Session {
                     self.request_assignment().await?;
                 }
                 // These are only hints, so a lagging stream may skip some.
-                Ok(job) = self.ended_jobs.recv() => if self.known_jobs.remove(&job) {
-                    self.send(Out::Ended(v1::JobEnded { job: job.0 })).await?;
-                },
+                Ok(job) = self.ended_jobs.recv() => self.on_job_ended(job).await?,
+                () = command_due(&self.shared, self.host), if self.owner.is_controlled => {
+                    Box::pin(self.forward_command()).await?;
+                }
                 Some(replicas) = self.connection.aborts.recv() => self.abort(replicas).await?,
                 Some(probe) = self.connection.probes.recv() => {
                     self.probe = Some(probe);
@@ -198,6 +205,10 @@ impl Session {
                 let command = claims::command(self, &claim)?;
                 self.submit(command, Purpose::Claim(claim)).await
             }
+            Some(In::Status(status)) => {
+                self.store_status(status).await;
+                Ok(())
+            }
             Some(In::Hello(_)) => Err(Status::failed_precondition("hello: was sent twice")),
             None => Err(Status::invalid_argument("the worker sent an empty or unknown message")),
         }
@@ -227,6 +238,7 @@ impl Session {
                 // A `Miss` describes a lease request that got nothing.
                 let (miss, is_served) = (Miss::new(epoch, &leased), leased.is_served);
                 self.demand.finish_request(&self.connection, granted);
+                self.send_idle_reason(leased.idle).await?;
                 leases::send(self, leased).await?;
                 // A fully served host does not queue: the engine notifies it when it may get more.
                 let retries_now = self.demand.is_outdated()
@@ -250,6 +262,13 @@ impl Session {
             }
             _ => Err(unexpected_reply()),
         }
+    }
+
+    async fn on_job_ended(&mut self, job: JobId) -> Result<(), Status> {
+        if self.known_jobs.remove(&job) {
+            self.send(Out::Ended(v1::JobEnded { job: job.0 })).await?;
+        }
+        if self.owner.has_reason() { self.request_leases().await } else { Ok(()) }
     }
 
     async fn acknowledge(&mut self, batch: Batch, outcomes: Vec<Reported>) -> Result<(), Status> {

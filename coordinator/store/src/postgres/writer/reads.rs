@@ -225,6 +225,7 @@ impl Store for Writer {
         parts(job: JobId, after: HostId, limit: usize) -> Vec<HostJobStats>;
         volunteer(id: VolunteerId) -> Option<Volunteer>;
         volunteer_by_name(name: &str) -> Option<Volunteer>;
+        volunteer_by_code(code: &Digest) -> Option<Volunteer>;
         invite(token: &Digest) -> Option<Invite>;
         invites(after: Option<&Digest>, limit: usize) -> Vec<Invite>;
         acts(before: Option<u64>, limit: usize) -> Vec<AuditLogEntry>; // the audit log

@@ -24,8 +24,8 @@ struct Sampled {
 
 impl TrustedSample {
     pub(super) fn put(&mut self, host: &Host) {
-        let Host { id, seen_at, volunteer, block, .. } = *host;
-        let compared = host.standing.compared;
+        let Host { id, seen_at, block, .. } = *host;
+        let (volunteer, compared) = (host.owner(), host.standing.compared);
         if compared == 0 {
             self.0.remove(&id);
             return;

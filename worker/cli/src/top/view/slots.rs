@@ -56,7 +56,8 @@ fn slot_lines(slot: &Slot, show_project: bool, theme: Theme) -> Vec<Line<'static
         let label = Span::styled("free", theme.faint());
         return vec![Line::from(vec![number, label]), Line::default()];
     };
-    let Work { project, job, submitter, progress_ppm, cpu_ms, why, .. } = work;
+    let Work { project, job, submitter, cpu_ms, why, .. } = work;
+    let progress_ppm = &work.estimated_ppm.unwrap_or(work.progress_ppm);
     let suffix = if show_project { format!(" ({})", plain(project)) } else { String::new() };
     let (state, style) = match slot.state {
         SlotState::Free | SlotState::Running => ("running", theme.good()),

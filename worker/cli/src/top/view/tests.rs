@@ -2,9 +2,9 @@
 
 use manyhands_worker::config::Mode;
 use manyhands_worker::control::snapshot::{
-    Backlog, Compiling, Coordinator, Credit, DaySummary, Exchanged, GovernorSummary, Network,
-    Notice, ProjectSummary, ReasonSummary, Sensor, Sharing, SiteSummary, Slot, SlotState, Wait,
-    Work,
+    Backlog, Compiling, Coordinator, Credit, DaySummary, Exchanged, GovernorSummary, Headline,
+    Network, Notice, ProjectSummary, ReasonSummary, Sensor, Sharing, SiteSummary, Slot, SlotState,
+    Wait, Work,
 };
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
@@ -25,6 +25,7 @@ fn view(snapshot: Option<Snapshot>) -> View {
 
 fn work(number: usize, job: &str, progress_ppm: u32) -> Slot {
     let work = Work {
+        estimated_ppm: None,
         project: String::new(),
         replica: format!("1/{number}.0"),
         job: job.to_owned(),
@@ -57,6 +58,9 @@ fn busy() -> Snapshot {
         value: value.map(str::to_owned),
     };
     Snapshot {
+        headline: Headline::default(),
+        effort: String::new(),
+        allows_remote: false,
         sites: Vec::new(),
         last_error: None,
         missing_isolation: Vec::new(),
@@ -176,6 +180,9 @@ fn with_two_projects() -> Snapshot {
     let offline = Coordinator { is_connected: false, ..snapshot.coordinator.clone() };
     let project = |name: &str, share, coordinator| ProjectSummary {
         name: name.to_owned(),
+        title: String::new(),
+        science: Vec::new(),
+        preview: None,
         share,
         coordinator,
         slots: 1,

@@ -29,8 +29,9 @@ const SNOOZES: [(&str, Span); 3] = [
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct View {
     pub(super) status: String,
-    /// A line for each project that is unreachable or refuses this machine.
-    pub(super) problems: Vec<String>,
+    /// A line for the running job, and for each project that is unreachable or refuses this
+    /// machine.
+    pub(super) details: Vec<String>,
     pub(super) is_computing: bool,
     /// Whether the owner has paused the worker; `None` if no worker is running.
     pub(super) is_paused: Option<bool>,
@@ -173,8 +174,8 @@ fn build(view: &View) -> menu::Result<(menu::Menu, Actions)> {
         &PredefinedMenuItem::separator(),
         &item("&Quit", true, Action::Quit),
     ])?;
-    for problem in view.problems.iter().rev() {
-        menu.insert(&MenuItem::new(literal(problem), false, None), 1)?;
+    for detail in view.details.iter().rev() {
+        menu.insert(&MenuItem::new(literal(detail), false, None), 1)?;
     }
     Ok((menu, actions))
 }

@@ -15,9 +15,11 @@ use tonic::Status;
 
 use super::readable::Readable;
 use crate::auth::engine_key;
+use crate::clock;
 use crate::serving::rpc::uploads::{Upload, Uploader};
 use crate::serving::rpc::work::{inputs, personal_data};
 use crate::shared::{Shared, read_blob, status};
+use manyhands_core::store::Store as _;
 
 /// The maximum number of unfinished uploads per tab. A new one evicts the oldest.
 const UPLOADS_MAX: usize = 4;
@@ -44,8 +46,19 @@ impl Calls {
             Request::Inputs(page) => {
                 Ok(inputs::page(&shared, engine_key(key), page).await?.encode_to_vec())
             }
+            Request::Login(_) => Ok(self.login().await?.encode_to_vec()),
             Request::Kept(_) => Ok(personal_data::export(&shared, key).await?.encode_to_vec()),
         }
+    }
+
+    /// Anybody can open a tab, so only one that has earned credit may sign in.
+    async fn login(&mut self) -> Result<v1::LoginReply, Status> {
+        let key = engine_key(self.key);
+        let host = self.shared.read(move |store| store.host_by_key(&key)).await?;
+        if host.is_none_or(|host| host.credit.0 == 0) {
+            return Err(Status::failed_precondition("this tab has not earned credit yet"));
+        }
+        Ok(v1::LoginReply { link: self.shared.sessions.link(self.key, false, clock::now()).await? })
     }
 
     async fn put(&mut self, part: v1::BlobPart) -> Result<(), Status> {

@@ -1,0 +1,78 @@
+//! The site's side of accounts: the names of computers, and the totals of merged volunteers.
+//!
+//! The ledger keeps the volunteer that each host enrolled under. So the table `merged` repeats the
+//! engine's merges, and totals are stored under the current owner.
+
+use std::collections::BTreeMap;
+
+use manyhands_core::base::id::{HostId, VolunteerId};
+use manyhands_store::sql::{Queries as _, Result, Sql, params};
+
+use super::profiles::{self, Profile};
+use super::totals;
+use crate::async_sql::count;
+
+/// What a volunteer has set for one of their computers.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Computer {
+    /// Replaces the host's nickname on its owner's page; empty if not set.
+    pub(crate) name: String,
+    /// Whether the computer is in the public statistics.
+    pub(crate) is_listed: bool,
+}
+
+pub(crate) fn computer(db: &dyn Sql, host: HostId) -> Result<Computer> {
+    let sql = "select name, is_listed from computer where host = ?1";
+    let row =
+        db.one(sql, [host.0.cast_signed()], |(name, is_listed)| Ok(Computer { name, is_listed }));
+    Ok(row?.unwrap_or_default())
+}
+
+pub(crate) fn set_computer(db: &dyn Sql, host: HostId, computer: &Computer) -> Result<()> {
+    let host = host.0.cast_signed();
+    let sql = "insert into computer values (?1, ?2, ?3)
+        on conflict (host) do update set name = ?2, is_listed = ?3";
+    match *computer == Computer::default() {
+        true => db.execute("delete from computer where host = ?1", [host])?,
+        false => db.execute(sql, params![host, computer.name, computer.is_listed])?,
+    };
+    db.purge_log()
+}
+
+/// The hosts that have a row, or only the listed ones.
+pub(crate) fn computers(db: &dyn Sql, only_listed: bool) -> Result<Vec<HostId>> {
+    let sql = "select host from computer where is_listed >= ?1 order by host";
+    db.list(sql, [only_listed], |(host,)| Ok(HostId(count(host))))
+}
+
+/// Each merged volunteer's owner.
+pub(crate) fn owners(db: &dyn Sql) -> Result<BTreeMap<VolunteerId, VolunteerId>> {
+    let id = |id| VolunteerId(count(id));
+    let rows =
+        db.list("select volunteer, owner from merged", (), |(from, to)| Ok((id(from), id(to))));
+    Ok(rows?.into_iter().collect())
+}
+
+/// The account that a volunteer is part of.
+pub(crate) fn owner(db: &dyn Sql, volunteer: VolunteerId) -> Result<VolunteerId> {
+    let sql = "select owner from merged where volunteer = ?1";
+    Ok(db.number(sql, [volunteer.0.cast_signed()])?.map_or(volunteer, VolunteerId))
+}
+
+/// Moves a volunteer's totals and profile to `owner`, who keeps their own name and team if they
+/// have any. Idempotent.
+pub(crate) fn merge(db: &dyn Sql, volunteer: VolunteerId, owner: VolunteerId) -> Result<()> {
+    db.atomically(|| {
+        totals::transfer(db, volunteer, owner)?;
+        let sql =
+            "insert into merged values (?1, ?2) on conflict (volunteer) do update set owner = ?2";
+        db.execute(sql, [volunteer.0, owner.0].map(u64::cast_signed))?;
+        let (old, kept) = (profiles::get(db, volunteer)?, profiles::get(db, owner)?);
+        let first = |kept: String, old| if kept.is_empty() { old } else { kept };
+        let profile =
+            Profile { name: first(kept.name, old.name), team: first(kept.team, old.team) };
+        profiles::write(db, volunteer, &Profile::default())?;
+        profiles::write(db, owner, &profile)
+    })?;
+    db.purge_log()
+}

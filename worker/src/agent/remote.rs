@@ -1,0 +1,119 @@
+//! Remote control from the owner's page on a project's site. It is off until the owner allows it on
+//! this machine. It can only make the worker do less than the local limits and commands allow.
+
+use std::time::Duration;
+
+use manyhands_core::worker::governor::ControlCommand;
+use manyhands_proto::v1;
+use manyhands_proto::v1::remote_command::Action;
+use manyhands_proto::v1::worker_message::Message;
+use tokio::time::Instant;
+
+use super::state::Agent;
+use crate::state_files::{RemoteState, StateFiles};
+
+/// The coordinator forgets a state that is not repeated.
+const REPEAT_INTERVAL: Duration = Duration::from_secs(300);
+/// The minimum time between states that differ only in their detail, such as a countdown.
+const DETAIL_INTERVAL: Duration = Duration::from_secs(15);
+
+#[derive(Debug)]
+pub(super) struct Remote {
+    state: RemoteState,
+    files: StateFiles,
+}
+
+impl Remote {
+    pub(super) fn load(files: StateFiles) -> Self {
+        Self { state: files.read_remote(), files }
+    }
+
+    pub(super) fn is_allowed(&self) -> bool {
+        self.state != RemoteState::Off
+    }
+
+    /// Whether the current pause was commanded remotely, and so may be ended remotely.
+    pub(super) fn has_paused(&self) -> bool {
+        self.state == RemoteState::Paused
+    }
+
+    pub(super) fn allow(&mut self, is_allowed: bool) {
+        if is_allowed != self.is_allowed() {
+            self.set(if is_allowed { RemoteState::On } else { RemoteState::Off });
+        }
+    }
+
+    /// A command on the machine itself takes over a remote pause.
+    pub(super) fn on_local_command(&mut self) {
+        if self.has_paused() {
+            self.set(RemoteState::On);
+        }
+    }
+
+    fn set(&mut self, state: RemoteState) {
+        self.state = state;
+        self.files.write_remote(state);
+    }
+}
+
+impl Agent {
+    /// Follows the commands that coordinators have sent, as far as they are allowed.
+    pub(super) fn obey_remote_commands(&mut self) {
+        for index in self.indices() {
+            let action = self.projects[index.0].site.command.take();
+            let Some(action) = action.filter(|_| self.machine.remote.is_allowed()) else {
+                continue;
+            };
+            let is_paused_remotely = self.machine.remote.has_paused();
+            let (command, state) = match (action, self.machine.governor.owner_command()) {
+                (_, ControlCommand::Pause) if !is_paused_remotely => continue,
+                (_, ControlCommand::Snooze(_) | ControlCommand::Finish)
+                | (Action::Unspecified, _) => continue,
+                (Action::Resume, ControlCommand::Resume) => continue,
+                (Action::Pause, _) => (ControlCommand::Pause, RemoteState::Paused),
+                (Action::Resume, _) => (ControlCommand::Resume, RemoteState::On),
+                (Action::Finish, _) => (ControlCommand::Finish, RemoteState::On),
+            };
+            tracing::info!(?command, "following a command from the project's site");
+            self.machine.remote.set(state);
+            self.machine.governor.set_owner_command(command);
+            self.govern();
+            self.report_state();
+        }
+    }
+
+    /// Sends the worker's state to each coordinator that does not have it.
+    pub(super) fn report_state(&mut self) {
+        let mut status = v1::RemoteStatus::default();
+        if self.machine.remote.is_allowed() {
+            let (headline, can_resume) = (self.headline(), self.machine.remote.has_paused());
+            let detail = match self.machine.governor.owner_command() {
+                ControlCommand::Pause if can_resume => String::new(),
+                ControlCommand::Pause => "on the computer itself, so resume it there".to_owned(),
+                _ => headline.detail,
+            };
+            status = v1::RemoteStatus { state: headline.code, detail, can_resume };
+        }
+        for project in &mut self.projects {
+            let attached = project.connection.attached.as_ref();
+            let Some(attached) = attached.filter(|it| it.welcome.has_remote_control) else {
+                continue;
+            };
+            let is_due = match &project.site.reported {
+                None => !status.state.is_empty(),
+                Some((old, at)) if *old == status => {
+                    !old.state.is_empty() && at.elapsed() >= REPEAT_INTERVAL
+                }
+                Some((old, at)) => {
+                    let is_same =
+                        (&old.state, old.can_resume) == (&status.state, status.can_resume);
+                    !is_same || at.elapsed() >= DETAIL_INTERVAL
+                }
+            };
+            let message = || v1::WorkerMessage { message: Some(Message::Status(status.clone())) };
+            if is_due && attached.outgoing.try_send(message()).is_ok() {
+                project.site.reported = Some((status.clone(), Instant::now()));
+            }
+        }
+    }
+}
