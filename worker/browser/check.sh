@@ -24,7 +24,7 @@ npx tsc --allowJs --checkJs --strict --noEmit --target es2023 --module es2022 \
     --typeRoots none web/*.js
 if [ "${1:-}" = --short ]; then
     export SHORT=1
-    set -- tests/{grid,released}.test.js
+    set -- tests/{grid,released,volunteer}.test.js
 fi
 (($# > 0)) || set -- tests/*.test.js
 exec node --test --test-reporter=spec --test-concurrency=1 "$@"

@@ -95,11 +95,7 @@ fn yes_flag_cannot_override_withdrawn_consent() {
     process.wait_for(|line| line.starts_with("connected"));
     assert_eq!(records(&folder)[0]["how"], "--yes");
     let output = leave();
-    assert_eq!(output.status.code(), Some(1), "the worker is still running");
-    assert!(stderr(&output).contains("another worker is using"), "{}", stderr(&output));
-    assert_eq!(process.terminate(), Some(0));
-
-    let output = leave();
+    assert_eq!(process.end(), Some(0), "leaving stops the worker");
     assert!(output.status.success(), "{}", stderr(&output));
     assert!(stdout(&output).starts_with("withdrew consent for "), "{}", stdout(&output));
     let stored = records(&folder);

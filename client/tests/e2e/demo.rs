@@ -2,6 +2,7 @@
 
 use std::process::Command;
 
+use crate::http::Address;
 use crate::process::{Process, stderr, stdout};
 
 #[test]
@@ -30,4 +31,23 @@ fn demo_finds_the_primes_and_catches_the_cheater() {
     let remaining = crate::grid::files(home.path());
     assert_eq!(remaining.len(), 669 + 2);
     assert!(remaining.keys().all(|file| file.contains("/results/")));
+}
+
+#[test]
+fn demo_site_publishes_results_and_admits_a_real_worker() {
+    let home = tempfile::tempdir().unwrap();
+    let demo = Process::start_in(home.path(), &["demo", "--site"]);
+    let line = demo.wait_for(|line| line.contains("http://"));
+    let authority = line.split("http://").nth(1).unwrap().split(['/', ';']).next().unwrap();
+    let site = Address { authority: authority.to_owned(), token: String::new() };
+    let page = |path| site.request("GET", path, "", "").body;
+    let jobs = page("/jobs");
+    assert!(jobs.contains("public results") && page("/").contains("villin headpiece"), "{jobs}");
+    let join = page("/join");
+    let invite = join.split("--join '").nth(1).unwrap().split('\'').next().unwrap();
+    let data = tempfile::tempdir().unwrap();
+    let data = data.path().to_str().unwrap();
+    let worker = Process::start(&["worker", "--yes", "--join", invite, "--data", data]);
+    worker.wait_for(|line| line.contains("connected to"));
+    assert_eq!((worker.terminate(), demo.terminate()), (Some(0), Some(0)));
 }

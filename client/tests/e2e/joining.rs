@@ -1,10 +1,9 @@
 //! Joining does not end in a dead end: the site's invite works, and a worker needs it only once.
 
 use std::fs;
-use std::net::TcpListener;
 
 use crate::grid::Grid;
-use crate::http::Address;
+use crate::http::{Address, free_address};
 use crate::process::Process;
 
 fn is_connected(line: &str) -> bool {
@@ -15,7 +14,7 @@ fn is_connected(line: &str) -> bool {
 fn join_page_hides_an_invite_that_is_used_up() {
     let mut grid = Grid::start();
     let invite = grid.invite(&["--expires", "never"]);
-    let listen = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let listen = free_address();
     grid.stop_coordinator();
     grid.set(&format!("site = {{ listen = '{listen}', invite = '{invite}' }}\n"));
     grid.start_coordinator();
@@ -47,4 +46,15 @@ fn worker_continues_with_all_projects_without_their_invites() {
     }
     let (address, _token) = first.rsplit_once('.').unwrap();
     assert_eq!(fs::read_to_string(grids[0].path("ada/joined-address")).unwrap().trim(), address);
+}
+
+#[test]
+fn idle_worker_says_why_no_job_fits() {
+    let mut grid = Grid::start();
+    grid.add_worker("ada", "ada", "");
+    grid.wait_until(|grid| grid.status("ada")["headline"]["code"] == "no-work");
+    let job = fs::read_to_string(grid.mersenne(3)).unwrap();
+    grid.submit_text(&job.replace("64 MiB", "3 GiB"));
+    let status = |grid: &Grid| grid.ok(&["worker", "status", "--data", &grid.text("ada")]);
+    grid.wait_until(|grid| status(grid).lines().next().unwrap().contains("needs 3 GiB"));
 }

@@ -60,13 +60,7 @@ fn host<'a>(hosts: &'a Value, id: &Value) -> &'a Value {
 fn personal_data_is_exported_and_erased_on_both_sides() {
     let (mut grid, job) = grid_with_finished_job();
     let volunteer = Volunteer::new(&grid);
-    for args in [&["export"][..], &["erase", "--yes"]] {
-        let output = volunteer.command(args);
-        assert_eq!(output.status.code(), Some(1), "the worker is still running");
-        assert!(stderr(&output).contains("another worker is using"), "{}", stderr(&output));
-    }
-    grid.stop_worker(NICKNAME);
-
+    // The worker runs until it is erased.
     let export = volunteer.export(&[]);
     let (id, remote) = (&export["hosts"][0]["host"], &export["hosts"][0]["at_coordinator"]);
     assert_eq!(export["consent"][0]["how"], "--yes");
@@ -86,7 +80,9 @@ fn personal_data_is_exported_and_erased_on_both_sides() {
     let output = volunteer.command(&["erase"]);
     assert_eq!(output.status.code(), Some(2), "there is no terminal");
     assert!(fs::exists(&volunteer.data).unwrap() && is_stored(&grid, NICKNAME), "nothing happened");
+    assert_eq!(grid.status(NICKNAME)["coordinator"]["is_connected"], true);
     let output = volunteer.command(&["erase", "--yes"]);
+    assert_eq!(grid.wait_for_worker_exit(NICKNAME), Some(0));
     let printed = stdout(&output);
     assert!(output.status.success(), "{}", stderr(&output));
     let expected = format!("the coordinator has anonymised host {id}\nerased {}\n", volunteer.data);

@@ -4,10 +4,8 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use manyhands_test_support::job::mersenne_sweep;
-
 use crate::browser::Browser;
-use crate::grid::Grid;
+use crate::grid::{Grid, example};
 use crate::process::{run, stdout};
 
 /// The date `ago` days ago.
@@ -73,11 +71,14 @@ fn pictures_of_the_page() {
     fs::write(data.join("credit"), "31239999\n").expect("credit");
     let settings = format!("sensors_from = {sensors:?}\ncheckpoint_interval = \"1 s\"");
     grid.add_governed_worker("attic", "ada", &settings);
-    let job = mersenne_sweep("mersenne", &[86_243, 110_503, 132_049]);
-    grid.submit_text(&format!("description = 'Which 2^p - 1 are prime?'\n{job}"));
+    let fold = example("fold");
+    let job = fs::read_to_string(fold.join("job.toml")).expect("the example");
+    let folder = fold.display();
+    let job = job.replace("\"../", &format!("\"{folder}/../")).replace("4000000", "40000000000");
+    grid.submit_text(&job.replace("protein.png", &format!("{folder}/protein.png")));
     let output = run(&grid.path("profile"), &["worker", "page", "--data", &grid.text("attic")]);
     browser.open(&stdout(&output));
-    browser.wait_for("find('#slots progress')?.value > 0");
+    browser.wait_for("!find('#preview').hidden && text('#donated') !== '–'");
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../worker/docs");
     browser.screenshot(1280, "light", &docs.join("page.png"));
     browser.screenshot(400, "dark", &docs.join("page-narrow.png"));

@@ -87,7 +87,7 @@ fn preferences_are_saved_and_applied_or_refused_with_their_field() {
         text()
     );
     let status = stdout(&worker(&grid, &["status"]));
-    assert!(status.starts_with("computing up to 1 unit, 50 % of the time"), "{status}");
+    assert!(status.contains("\npolicy: computing up to 1 unit, 50 % of the time"), "{status}");
 
     let before = text();
     for (change, field, message) in [

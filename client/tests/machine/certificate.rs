@@ -9,7 +9,7 @@ use serde_json::json;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 
 use crate::grid::Grid;
-use crate::site::free_address;
+use crate::http::free_address;
 
 struct Pebble(Child);
 

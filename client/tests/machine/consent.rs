@@ -6,8 +6,8 @@ use manyhands_test_support::http::Address;
 
 use crate::browser::Browser;
 use crate::grid::Grid;
+use crate::http::free_address;
 use crate::process::Process;
-use crate::site::free_address;
 
 fn open(arguments: &[&str]) -> (Process, Address) {
     let process = Process::start(&[&["worker", "add", "--no-open"], arguments].concat());

@@ -16,7 +16,7 @@ mod proxy;
 mod service;
 mod site;
 
-use manyhands_test_support::{browser, governed, grid, process, random};
+use manyhands_test_support::{browser, governed, grid, http, process, random};
 
 #[cfg(target_os = "linux")]
 fn main() -> std::process::ExitCode {

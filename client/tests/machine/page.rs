@@ -19,12 +19,14 @@ pub(crate) fn page_updates_live_and_accepts_commands() -> Result<(), String> {
     browser.wait_for("text('#sensors').includes('70 °C')");
 
     browser.click("[data-wish=pause]");
+    browser.wait_for("text('#headline') === 'Paused: you paused the worker'");
     browser.wait_for("text('#sentence') === 'paused: you paused the worker'");
-    browser.wait_for("find('[data-wish=pause]').getAttribute('aria-pressed') === 'true'");
+    browser.wait_for("find('[data-wish=pause]').hidden && !find('[data-wish=resume]').hidden");
     assert!(stdout(&worker(&grid, &["status"])).starts_with("paused: you paused the worker"));
     browser.click("[data-wish=resume]");
     browser.wait_for("text('#sentence') === 'computing up to 1 unit'");
 
+    browser.click("#advanced > summary");
     browser.write("[name='limits.idle.cpu']", "50");
     browser.click("#preferences [type=submit]");
     browser.wait_for("text('#saved').startsWith('Saved')");

@@ -10,8 +10,8 @@ use ureq::Agent;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 
 use crate::grid::{Grid, JobNumber};
+use crate::http::free_address;
 use crate::process::Process;
-use crate::site::free_address;
 
 /// A scientist's browser.
 struct Visitor {

@@ -2,15 +2,10 @@
 //! jobs.
 
 use std::fs;
-use std::net::{SocketAddr, TcpListener};
 
 use crate::browser::Browser;
 use crate::grid::{Grid, JobNumber, example, files};
-
-/// An address whose port was free a moment ago.
-pub(crate) fn free_address() -> SocketAddr {
-    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap()
-}
+use crate::http::free_address;
 
 fn sign_in(browser: &mut Browser, link: &str) {
     browser.visit(link.trim());

@@ -108,7 +108,9 @@ mod tests {
             Write::PutUnit(WorkUnit { state, ..rows::unit(job.id.unit(index)) })
         });
         store.apply(units.chain([Write::PutJob(Box::new(job.clone()))]).collect()).unwrap();
-        store.connection.execute_batch("drop table result").unwrap();
+        let later_formats = "drop table result; drop table volunteer;
+            create table volunteer (id integer primary key, name text, joined_at integer)";
+        store.connection.execute_batch(later_formats).unwrap();
         store.connection.pragma_update(None, "user_version", 15).unwrap();
         store.close().unwrap();
         SqliteStore::open(&path).unwrap().job(job.id).unwrap().unwrap()

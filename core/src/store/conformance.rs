@@ -6,6 +6,7 @@
 pub mod cases;
 pub mod disputed;
 pub mod forgotten;
+pub mod linked;
 pub mod rows;
 pub mod scientists;
 
@@ -73,6 +74,10 @@ macro_rules! store_conformance {
             hosts_of_a_volunteer_are_found_until_they_are_forgotten
             erased_name_can_be_reused
             invites_are_dropped_by_name
+        }
+        $crate::store_conformance! { $fixture => linked
+            volunteers_are_found_by_their_current_codes
+            linked_hosts_are_listed_under_their_owner
         }
         $crate::store_conformance! { $fixture => scientists
             accounts_are_paged_by_key

@@ -156,6 +156,7 @@ fn ban_extends_to_the_account_until_a_pardon() {
     for host in [liar, accomplice, bob, carol, dave] {
         grid.compute(host, if host < bob { "lie" } else { "truth" });
     }
+    assert_eq!(grid.assimilate().len(), 1);
     grid.wait(Span(0));
     grid.job(1, quorum_of(2));
     let refusal = Refusal::AccountBanned { host: sibling, banned: liar };

@@ -1,7 +1,7 @@
 //! A minimal HTTP client for a worker's web page.
 
 use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
+use std::net::{SocketAddr, TcpListener, TcpStream};
 
 use serde_json::Value;
 
@@ -73,4 +73,9 @@ impl Response {
     pub fn json(&self) -> Value {
         serde_json::from_str(&self.body).expect("JSON")
     }
+}
+
+/// An address whose port was free a moment ago.
+pub fn free_address() -> SocketAddr {
+    TcpListener::bind("127.0.0.1:0").and_then(|it| it.local_addr()).expect("a free port")
 }

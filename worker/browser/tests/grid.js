@@ -38,9 +38,14 @@ export class Grid {
   folder = mkdtempSync(`${tmpdir()}/manyhands-tabs-`);
   profile = `${this.folder}/scientist`;
 
-  /** `data` is a coordinator's data folder to start from. */
-  static async start(browsers = "anonymous", data = undefined) {
-    const grid = new Grid();
+  /** More arguments of the coordinator. */
+  flags = [];
+  /** The workers that `join` has started, by name. */
+  joined = new Map();
+
+  /** `data` is a coordinator's data folder to start from, and `flags` are more arguments. */
+  static async start(browsers = "anonymous", data = undefined, flags = []) {
+    const grid = Object.assign(new Grid(), { flags });
     if (data) {
       cpSync(data, `${grid.folder}/data`, { recursive: true });
       await promisify(execFile)("chmod", ["-R", "go=", grid.folder]);
@@ -58,6 +63,7 @@ export class Grid {
   async restart() {
     await stop(this.coordinator, "SIGKILL");
     const settings = ["--data", `${this.folder}/data`, "--config", `${this.folder}/grid.toml`];
+    settings.push(...this.flags);
     this.coordinator = await start(MANYHANDS, "coordinator", "--listen", this.listen, ...settings);
   }
 
@@ -100,8 +106,27 @@ export class Grid {
     this.worker = await start(WORKER, "worker", "--yes", "--config", `${this.folder}/worker.toml`);
   }
 
-  invite(role) {
-    return this.run("invite", "--data", `${this.folder}/data`, "--role", role);
+  /** Starts a volunteer's worker with an invite or an account's code. */
+  async join(name, invite) {
+    const config = this.write(`${name}.toml`, `nickname = "${name}"\nslots = 1\nalways = true
+      priority = "inherited"\nlan = false`);
+    const flags = ["--config", config, "--data", `${this.folder}/${name}`, "--join", invite];
+    this.joined.set(name, await start(MANYHANDS, "worker", "--yes", ...flags));
+  }
+
+  /** Runs a subcommand of `manyhands worker` for a worker that `join` has started. */
+  command(name, ...args) {
+    return this.run("worker", ...args, "--data", `${this.folder}/${name}`);
+  }
+
+  /** Simulates the loss of a computer. */
+  async destroy(name) {
+    await stop(this.joined.get(name), "SIGKILL");
+    rmSync(`${this.folder}/${name}`, { recursive: true, maxRetries: 5 });
+  }
+
+  invite(role, ...flags) {
+    return this.run("invite", "--data", `${this.folder}/data`, "--role", role, ...flags);
   }
 
   write(name, text) {
@@ -132,7 +157,7 @@ export class Grid {
 
   async stop() {
     await stop(this.nginx, "SIGTERM");
-    await stop(this.worker, "SIGTERM");
+    for (const worker of [this.worker, ...this.joined.values()]) await stop(worker, "SIGTERM");
     await this.stopCoordinator();
     rmSync(this.folder, { recursive: true });
   }

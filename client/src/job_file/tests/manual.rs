@@ -7,7 +7,7 @@ use super::super::raw::RawJob;
 const MANUAL: &str = include_str!("../../../../docs/job-file.md");
 
 /// For each TOML table: the prefix of its keys in the manual, and a sample with an unknown key.
-const TABLES: [(&str, &str); 8] = [
+const TABLES: [(&str, &str); 9] = [
     ("", "zzz = 1"),
     ("axis.", "[[axis]]\nzzz = 1"),
     ("range.", "[[axis]]\nname = \"n\"\nrange = { zzz = 1 }"),
@@ -15,6 +15,7 @@ const TABLES: [(&str, &str); 8] = [
     ("stdin.", "stdin = { zzz = 1 }"),
     ("stop.", "[stop]\nzzz = 1"),
     ("quorum.", "[quorum]\nzzz = 1"),
+    ("public.", "[public]\nzzz = 1"),
     ("limits.", "[limits]\nzzz = 1"),
 ];
 

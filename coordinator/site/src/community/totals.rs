@@ -234,6 +234,7 @@ mod tests {
     fn totals_by_period_and_team_exclude_revoked_credit() {
         let db = rusqlite::Connection::open_in_memory().unwrap();
         db.execute_batch(include_str!("0001_start.sql")).unwrap();
+        db.execute_batch(include_str!("0002_accounts.sql")).unwrap();
         // The 23rd day of a month.
         let now = Timestamp(1_798_000_000_000);
         for (days_ago, volunteer, micro_credits) in

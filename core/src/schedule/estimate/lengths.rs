@@ -148,12 +148,16 @@ impl Axis {
         let sampled: Vec<(i32, i32)> = sampled.map(|(at, band)| (at, band.factor.0)).collect();
         let (at, middle) = (i32::try_from(at).unwrap_or(0), sampled.len() / 2);
         let (edge, inner) = match sampled[..] {
-            [first, _, _, ..] if at < first.0 => (first, sampled[middle]),
-            [_, _, .., last] if at > last.0 => (last, sampled[middle]),
+            [first, _, _, _, ..] if at < first.0 => (first, sampled[middle]),
+            [_, _, _, .., last] if at > last.0 => (last, sampled[middle]),
             _ => return Log::default(),
         };
         let change = (edge.1 - inner.1) * (at - edge.0) / (edge.0 - inner.0);
-        Log(change.clamp(-TREND_MAX, TREND_MAX))
+        // Noise goes up and down, so its net change is a small part of all its steps.
+        let steps = sampled.windows(2).map(|pair| i64::from(pair[1].1 - pair[0].1));
+        let (net, all) = (steps.clone().sum::<i64>(), steps.map(i64::abs).sum::<i64>().max(1));
+        let damped = i64::from(change.clamp(-TREND_MAX, TREND_MAX)) * net / all * net / all;
+        Log(i32::try_from(damped).unwrap_or(0))
     }
 
     /// The factor of band `at`, or of the nearest band that has samples.

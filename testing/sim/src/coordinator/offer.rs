@@ -83,6 +83,10 @@ impl Coordinator {
                 self.close(index, CloseReason::Suspended { rest });
                 Ok(None)
             }
+            Some(Reply::Refused(Refusal::AccountBanned { .. })) => {
+                self.close(index, CloseReason::Suspended { rest: None });
+                Ok(None)
+            }
             Some(Reply::Refused(refusal)) => Err(Fault::Refused { place: index, refusal }),
             Some(other) => Err(unexpected_reply(other)),
         }

@@ -32,9 +32,6 @@ pub fn figures(seeds: u32) -> Result<String, TailError> {
                 failure: Box::new(failure),
             })?);
         }
-        if std::env::var_os("SHOW").is_some() {
-            _ = writeln!(text, "{ratios:.1?}");
-        } //DEBUG
         let (name, percent) = (workload.replace('-', "_"), 100.0 * share_within_two(&ratios));
         _ = writeln!(text, "figure estimates_within_2x_{name} {percent:.0} %");
     }

@@ -34,10 +34,13 @@ impl Snapshot {
 impl fmt::Display for Snapshot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { held: backlog, blind: inactive_rules, .. } = self;
-        writeln!(f, "{}", self.state_line())?;
+        // During a pause, the policy's sentence is the more precise of the two.
+        let (policy, is_paused) = (&self.governor.sentence, self.governor.slots == 0);
+        let state = if is_paused { policy.clone() } else { self.state_line() };
+        writeln!(f, "{state}")?;
         self.science().try_for_each(|showcase| writeln!(f, "science: {showcase}"))?;
-        if !self.headline.title.is_empty() {
-            writeln!(f, "policy: {}", self.governor.sentence)?;
+        if state != *policy {
+            writeln!(f, "policy: {policy}")?;
         }
         if self.allows_remote {
             writeln!(f, "remote control: allowed")?;

@@ -11,6 +11,10 @@ use crate::store::{Store, StoreError};
 
 /// The number of unstarted units, and of ready ones, whose work is estimated.
 const SAMPLES: u32 = 64;
+/// The number of units from which the unstarted ones are sampled.
+const CANDIDATES: u32 = 512;
+/// Its fractional part, times 2^32.
+const GOLDEN_RATIO: u32 = 0x9e37_79b9;
 /// With fewer reports than this, the pace may be wrong by a factor of two.
 const REPORTS_MIN: u64 = 5;
 /// The units of a stage without reports may take this many times as long as those of the others.
@@ -50,7 +54,7 @@ pub(super) fn of_job(
     cx: &Context<'_>,
 ) -> Result<Option<TimeLeft>, StoreError> {
     let Some(pace) = cx.estimates.pace(job.id) else { return Ok(None) };
-    let unstarted = sample_unstarted(store, job)?;
+    let unstarted = sample_unstarted(store, job, cx)?;
     let ready = store.units_ready(job.id, cx.now, 0, SAMPLES as usize)?;
     let ready: Vec<u32> = ready.iter().map(|unit| unit.id.index).collect();
     let totals = pace.overall(Span::ZERO, cx.now);
@@ -168,21 +172,35 @@ fn generations_left(job: &Job) -> u64 {
     job.workflow.generation_units.map_or(0, |units| job.visible_counts().waiting / units).into()
 }
 
-/// Evenly spaced units that have never been leased.
-fn sample_unstarted(store: &dyn Store, job: &Job) -> Result<Vec<u32>, StoreError> {
-    let total = job.units_total;
+/// Units that have never been leased, at evenly spaced quantiles of their estimated work.
+fn sample_unstarted(
+    store: &dyn Store,
+    job: &Job,
+    cx: &Context<'_>,
+) -> Result<Vec<u32>, StoreError> {
+    if job.visible_counts().waiting == 0 {
+        return Ok(Vec::new());
+    }
     let from = if job.workflow.is_dependent { 0 } else { job.order_at() };
-    let (count, mut sample) = (SAMPLES.min(total - from), Vec::new());
-    let mut last = None;
-    for nth in (0..count).filter(|_| job.visible_counts().waiting > 0) {
-        let offset = u64::from(total - from) * u64::from(2 * nth + 1) / u64::from(2 * count);
-        let index = job.order.index(from + u32::try_from(offset).unwrap_or(0), total);
-        let may_have_started = job.begun_ahead > 0 || job.workflow.is_dependent;
+    let span = job.units_total - from;
+    let count = CANDIDATES.min(span);
+    let candidate = |nth: u32| {
+        let [start, end] =
+            [nth, nth + 1].map(|at| u64::from(span) * u64::from(at) / u64::from(count));
+        // A fixed stride would hit only a few values of an axis whose length divides it.
+        let jitter = ((end - start) * u64::from(nth.wrapping_mul(GOLDEN_RATIO))) >> u32::BITS;
+        job.order.index(from + u32::try_from(start + jitter).unwrap_or(0), job.units_total)
+    };
+    let mut candidates: Vec<u32> = (0..count).map(candidate).collect();
+    candidates.sort_by_cached_key(|index| cx.estimates.work(job.id, *index, false));
+    let (stride, mut sample) = (count.div_ceil(SAMPLES).max(1) as usize, Vec::new());
+    let may_have_started = job.begun_ahead > 0 || job.workflow.is_dependent;
+    for index in candidates.iter().copied().skip(stride / 2).step_by(stride) {
         let unit = if may_have_started { store.unit(job.id.unit(index))? } else { None };
         sample.extend(unit.is_none_or(|unit| unit.current().is_empty()).then_some(index));
-        last = Some(index);
     }
-    Ok(if sample.is_empty() { last.into_iter().collect() } else { sample })
+    // The longest units start first.
+    Ok(if sample.is_empty() { candidates.into_iter().take(1).collect() } else { sample })
 }
 
 /// `span * numerator / denominator`, saturating.
