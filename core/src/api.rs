@@ -7,8 +7,8 @@
 pub mod audit_log;
 pub mod command;
 pub mod effect;
-#[doc(hidden)]
 mod linking;
+#[doc(hidden)]
 pub mod offers;
 pub mod poll_backoff;
 pub mod refusal;

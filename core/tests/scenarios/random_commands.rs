@@ -4,14 +4,16 @@
 use std::collections::BTreeMap;
 
 use manyhands_core::api::command::{
-    Cancel, Command, Forget, Outcome, Renew, Renewal, ReplicaReport, Report,
+    Cancel, Command, Forget, Merge, Outcome, Renew, Renewal, ReplicaReport, Report, SetCode,
 };
 use manyhands_core::api::reply::{Leased, Reply};
 use manyhands_core::api::settings::Settings;
 use manyhands_core::base::address_block::AddressBlock;
+use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId, ReplicaId};
 use manyhands_core::base::time::Span;
 use manyhands_core::host::lease::Replay;
+use manyhands_core::host::volunteer::CodeKind;
 use manyhands_core::job::policy::Policy;
 use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::trust::{Confidence, Plan};
@@ -42,6 +44,7 @@ enum Step {
     Cancel { job: u8 },
     Retry { job: u8 },
     Forget { host: u8 },
+    Merge { from: u8, into: u8 },
     Come { host: u8, slots: u8 },
     Go { host: u8 },
     Restart,
@@ -82,6 +85,14 @@ fn step_with_erasure() -> impl Strategy<Value = Step> {
     prop_oneof![
         16 => step(),
         1 => any::<u8>().prop_map(|host| Step::Forget { host }),
+    ]
+}
+
+/// Like [`step_with_erasure`], but sometimes merges accounts.
+fn step_with_merges() -> impl Strategy<Value = Step> {
+    prop_oneof![
+        12 => step_with_erasure(),
+        1 => any::<(u8, u8)>().prop_map(|(from, into)| Step::Merge { from, into }),
     ]
 }
 
@@ -167,6 +178,7 @@ impl World {
                 let key = self.grid.host_row(host).key;
                 self.grid.send(Command::Forget(Forget { key }));
             }
+            Step::Merge { from, into } => self.merge(from, into),
             Step::Come { host, slots } => {
                 let Some(host) = pick(&self.hosts, host) else { return };
                 let (slots, gives_back) = (slots.into(), slots > 1);
@@ -194,6 +206,21 @@ impl World {
             _ => self.grid.host(),
         };
         self.hosts.push(host);
+    }
+
+    /// Links a new host to one account, and merges another account into it. Both may be refused.
+    fn merge(&mut self, from: u8, into: u8) {
+        let Some((from, into)) = pick(&self.hosts, from).zip(pick(&self.hosts, into)) else {
+            return;
+        };
+        let [from, by] = [from, into].map(|host| self.grid.host_row(host).key);
+        let (kind, code) = (CodeKind::Recovery, Digest(by.0));
+        self.grid.send(Command::SetCode(SetCode { by, kind, code: Some(code), invite: None }));
+        let enrol = self.grid.enrolment(Some(code));
+        if let Reply::Enrolled { host, .. } = self.grid.send(Command::Enrol(enrol)) {
+            self.hosts.push(host);
+        }
+        self.grid.send(Command::Merge(Merge { by: from, code }));
     }
 
     /// Moves a host to a public address block or to the operator's network.
@@ -335,6 +362,15 @@ proptest! {
         invalid_max in 1..4_u32,
         founders in prop_oneof![Just(0_u32), Just(Plan::new(&CONFIDENCE).founders() + 2)],
         steps in prop::collection::vec(step_with_erasure(), 1..120),
+    ) {
+        World::new(invalid_max, founders).play(steps);
+    }
+
+    #[test]
+    fn invariants_hold_and_jobs_end_with_merged_accounts(
+        invalid_max in 1..4_u32,
+        founders in prop_oneof![Just(0_u32), Just(Plan::new(&CONFIDENCE).founders() + 2)],
+        steps in prop::collection::vec(step_with_merges(), 1..120),
     ) {
         World::new(invalid_max, founders).play(steps);
     }

@@ -144,6 +144,9 @@ impl Axis {
 
     /// Extrapolates from the nearer half of the sampled bands to a band beyond them.
     fn trend(&self, at: usize) -> Log {
+        if self.bands[at].samples > 0 {
+            return Log::default();
+        }
         let sampled = (0_i32..).zip(&self.bands).filter(|(_, band)| band.samples > 0);
         let sampled: Vec<(i32, i32)> = sampled.map(|(at, band)| (at, band.factor.0)).collect();
         let (at, middle) = (i32::try_from(at).unwrap_or(0), sampled.len() / 2);
