@@ -89,7 +89,8 @@ impl StateFiles {
     pub(crate) fn read_remote(&self) -> RemoteState {
         match self.text("remote").trim() {
             "paused" if self.read_command() == ControlCommand::Pause => RemoteState::Paused,
-            "on" | "paused" => RemoteState::On,
+            "finishing" if self.read_command() == ControlCommand::Finish => RemoteState::Finishing,
+            "on" | "paused" | "finishing" => RemoteState::On,
             _ => RemoteState::Off,
         }
     }
@@ -99,6 +100,7 @@ impl StateFiles {
             RemoteState::Off => "",
             RemoteState::On => "on\n",
             RemoteState::Paused => "paused\n",
+            RemoteState::Finishing => "finishing\n",
         };
         self.replace("remote", text);
     }
@@ -170,6 +172,8 @@ pub(crate) enum RemoteState {
     On,
     /// It is allowed, and has caused the current pause.
     Paused,
+    /// It is allowed, and has told the worker to finish.
+    Finishing,
 }
 
 fn parse_command(text: &str, now: Timestamp) -> ControlCommand {

@@ -211,7 +211,9 @@ pub(super) async fn read_workflow(
 
 /// The job is already submitted, so a failure is only a warning.
 async fn describe(context: &Context, session: &Session, job: u64, public: v1::DescribeRequest) {
-    let Err(status) = session.describe(job, public).await else { return };
+    let Err(status) = session.describe(job, public).await else {
+        return context.terminal.note("published the description in [public]");
+    };
     let cause = match status.code() {
         tonic::Code::Unimplemented => "the coordinator is too old".to_owned(),
         _ => format!("{}; submit the file again to retry", plain(status.message())),

@@ -37,7 +37,9 @@ fn demo_finds_the_primes_and_catches_the_cheater() {
 fn demo_site_publishes_results_and_admits_a_real_worker() {
     let home = tempfile::tempdir().unwrap();
     let demo = Process::start_in(home.path(), &["demo", "--site"]);
-    let line = demo.wait_for(|line| line.contains("http://"));
+    // Each line of progress renews the timeout.
+    let mut lines = std::iter::repeat_with(|| demo.wait_for(|_| true));
+    let line = lines.find(|line| line.contains("http://")).unwrap();
     let authority = line.split("http://").nth(1).unwrap().split(['/', ';']).next().unwrap();
     let site = Address { authority: authority.to_owned(), token: String::new() };
     let page = |path| site.request("GET", path, "", "").body;

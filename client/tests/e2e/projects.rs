@@ -56,8 +56,8 @@ fn two_projects_get_cpu_time_in_proportion_to_their_shares() {
     let settings = machine.settings.to_string_lossy().into_owned();
     let output =
         run(&machine.profile, &["worker", "leave", "--project", "primes", "--config", &settings]);
-    let key = hosts[0]["coordinator"].as_str().unwrap();
-    assert_eq!(stdout(&output).trim(), format!("withdrew consent for the project with key {key}"));
+    let address = format!("127.0.0.1:{}", primes.port());
+    assert_eq!(stdout(&output).trim(), format!("withdrew consent for the project at {address}"));
     machine.launch();
     stars.wait_until(|_| machine.connected() == [true]);
     machine.stop();

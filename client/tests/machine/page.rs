@@ -12,6 +12,8 @@ pub(crate) fn page_updates_live_and_accepts_commands() -> Result<(), String> {
     let page = page(&grid);
     browser.open(&page.url());
     browser.wait_for("text('#link') === 'connected'");
+    browser.wait_for("text('#headline').startsWith('No work')");
+    browser.click("#advanced > summary");
     browser.wait_for("text('#sentence') === 'computing up to 1 unit'");
     browser
         .wait_for("text('#sensors').includes('61.5 °C') && text('#sensors').includes('unknown')");
@@ -26,7 +28,6 @@ pub(crate) fn page_updates_live_and_accepts_commands() -> Result<(), String> {
     browser.click("[data-wish=resume]");
     browser.wait_for("text('#sentence') === 'computing up to 1 unit'");
 
-    browser.click("#advanced > summary");
     browser.write("[name='limits.idle.cpu']", "50");
     browser.click("#preferences [type=submit]");
     browser.wait_for("text('#saved').startsWith('Saved')");

@@ -7,7 +7,9 @@ use std::num::NonZeroU32;
 use manyhands_core::api::command::{Command, SetCode};
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::VolunteerId;
+use manyhands_core::host::linked::LINKED_MAX;
 use manyhands_core::host::volunteer::CodeKind;
+use manyhands_core::store::Store as _;
 use manyhands_proto::invite::{Invite, Token};
 use tonic::Status;
 
@@ -49,14 +51,26 @@ pub(crate) async fn create(cx: &Context, kind: CodeKind) -> Result<Invite, Statu
     };
     let code = Some(invite.token().map(digest).ok_or_else(no_key)?);
     let admission = public.and_then(Invite::token).map(digest);
-    let set = SetCode { by: cx.engine_key()?, kind, code, invite: admission };
-    cx.site.grid.execute(Command::SetCode(set)).await?;
+    set_code(cx, SetCode { by: cx.engine_key()?, kind, code, invite: admission }).await?;
     Ok(invite)
 }
 
 pub(crate) async fn revoke(cx: &Context, kind: CodeKind) -> Result<(), Status> {
-    let set = SetCode { by: cx.engine_key()?, kind, code: None, invite: None };
-    cx.site.grid.execute(Command::SetCode(set)).await
+    set_code(cx, SetCode { by: cx.engine_key()?, kind, code: None, invite: None }).await
+}
+
+/// Whoever had the old recovery code may be signed in with it, so the account's other sessions end.
+async fn set_code(cx: &Context, set: SetCode) -> Result<(), Status> {
+    let owner = cx.require_volunteer()?;
+    let exposed = cx.site.read_store(move |store| {
+        let old = store.volunteer(owner)?.and_then(|volunteer| volunteer.recovery);
+        let is_replaced = old.is_some() && set.kind == CodeKind::Recovery;
+        let ids = if is_replaced { store.hosts_of(owner, LINKED_MAX)? } else { Vec::new() };
+        ids.into_iter().filter_map(|id| store.host(id).transpose()).map(|it| Ok(it?.key)).collect()
+    });
+    let keys = exposed.await?;
+    cx.site.grid.execute(Command::SetCode(set)).await?;
+    cx.site.sessions.end_others(keys, cx.cookie("session")).await
 }
 
 /// The digest of the code in the form's field `code`.

@@ -5,10 +5,11 @@
 //! in its database, and a single coordinator in memory. Only digests of the secrets are stored.
 
 use manyhands_core::base::digest::Digest;
+use manyhands_core::base::key::Key;
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_proto::identity::PublicKey;
 use manyhands_store::postgres::{DatabaseUrl, Postgres};
-use manyhands_store::sql::{Queries as _, params};
+use manyhands_store::sql::{Queries as _, Sql, params};
 use tonic::Status;
 
 use crate::async_sql::AsyncSql;
@@ -129,6 +130,16 @@ impl SessionStore {
     ) -> Result<Option<PublicKey>, Status> {
         let sql = "delete from session where digest = ?1 and kind = ?2 and until > ?3 returning 1";
         self.find(sql, kind, secret, now).await
+    }
+
+    /// Ends the sessions of these keys, except the one with the secret `kept`.
+    pub(crate) async fn end_others(&self, keys: Vec<Key>, kept: &str) -> Result<(), Status> {
+        let kept = Digest::of(kept.as_bytes());
+        let sql = "delete from session where key = ?1 and digest != ?2";
+        let end = move |db: &dyn Sql| {
+            keys.iter().try_for_each(|key| db.execute(sql, params![key.0, kept.0]).map(drop))
+        };
+        self.db.run(end).await
     }
 
     /// Deletes expired secrets.

@@ -158,7 +158,7 @@ pub enum Refusal {
     /// The host's data was erased.
     #[error(
         "host {0} was erased at its owner's request; to join again, this machine needs a new key \
-         and an invite"
+         and an invite: run `manyhands worker erase` first"
     )]
     HostForgotten(HostId),
     /// No host has this key.

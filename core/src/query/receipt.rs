@@ -77,7 +77,8 @@ impl fmt::Display for Receipt {
         write!(f, ", {valid} valid, {invalid} invalid")?;
         if self.tally.reopened > 0 {
             let reopened = units(self.tally.reopened);
-            write!(f, "; {reopened} recomputed because a contributing host was suspended")?;
+            let cause = "a contributing host was suspended, or two accounts were merged";
+            write!(f, "; {reopened} recomputed because {cause}")?;
         }
         if self.disputes.settled > 0 {
             write!(f, "; {}", self.disputes)?;

@@ -48,6 +48,9 @@ async function signIn(page, link) {
   return page;
 }
 
+const signInWith = async (grid, page, worker) =>
+  signIn(page, (await grid.command(worker, "site")).split("\n")[0]);
+
 async function createSecret(grid, page, kind) {
   await page.goto(`${grid.site}/me/account`);
   await follow(page, `button[value=${kind}]`);
@@ -119,6 +122,7 @@ test("a volunteer goes from a tab to two computers, loses all, and recovers", as
   await grid.restart();
   await grid.run("watch", await grid.mersenne([1279, 2203, 2281, 3217]));
 
+  await signInWith(grid, page, "desktop");
   const phone = await signIn(await newDevice(browser), await createSecret(grid, page, "phone"));
   await phone.setViewport(PHONE);
   assert.equal(await phone.$("button[value=pause]"), null, "no computer has consented");
@@ -146,6 +150,12 @@ test("a volunteer goes from a tab to two computers, loses all, and recovers", as
   const owner = all.find((host) => host.nickname === "new").volunteer;
   assert.equal(all.filter((host) => host.volunteer === owner).length, 4);
   await assertCredit(grid, fresh, (host) => host.volunteer === owner);
+
+  await signInWith(grid, phone, "new");
+  await phone.goto(`${grid.site}/me/account`);
+  await follow(phone, "button[value=revoke-recovery]");
+  await fresh.goto(`${grid.site}/me`);
+  assert.doesNotMatch(await text(fresh, "h1"), /Ada/, "the code's session has ended");
 });
 
 test("two accounts merge, and the statistics have only what is public", async (t) => {
@@ -153,8 +163,7 @@ test("two accounts merge, and the statistics have only what is public", async (t
   const [names, pages, NAME] = [["desktop", "laptop"], [], "Zoë <b>& Co"];
   for (const name of names) {
     await grid.join(name, invite);
-    const link = (await grid.command(name, "site")).split("\n")[0];
-    pages.push(await signIn(await newDevice(browser), link));
+    pages.push(await signInWith(grid, await newDevice(browser), name));
   }
   const [desktop, laptop] = pages;
   await grid.run("watch", await grid.mersenne([521, 607, 1279], 3));
@@ -173,7 +182,7 @@ test("two accounts merge, and the statistics have only what is public", async (t
   await assertCredit(grid, laptop, (host) => names.includes(host.nickname));
 
   assert.deepEqual(await json(grid, "/stats/host.json"), []);
-  await laptop.goto(`${grid.site}/me`);
+  await signInWith(grid, laptop, "laptop");
   await laptop.click(".computers summary");
   await laptop.click("[name=listed]");
   await follow(laptop, "button[value=rename]");
@@ -208,7 +217,7 @@ test("the site, the tab and the worker's page show the science", async (t) => {
     picture = "${REPOSITORY}/examples/fold/protein.png"`));
   await grid.run("worker", "pause", "--data", `${grid.folder}/worker`);
   const page = await newDevice(browser);
-  for (const path of ["/", "/join", `/jobs/${job}`]) {
+  for (const path of ["/", `/jobs/${job}`]) {
     await page.goto(`${grid.site}${path}`);
     const shown = await text(page, "main");
     assert.ok(shown.includes(TITLE) && !shown.includes("unpublished"), shown);
@@ -232,6 +241,17 @@ test("the site, the tab and the worker's page show the science", async (t) => {
   await checkAppearance(page, "worker");
   await page.click("#advanced > summary");
   await checkAppearance(page, "worker-advanced");
+  const listed = JSON.parse(await grid.run("jobs", "--json"));
+  assert.ok(listed[0].replicas_leased > 0);
+
+  await grid.command("attic", "remote", "on");
+  await signInWith(grid, page, "attic");
+  await page.waitForSelector("button[value=pause]");
+  await page.click(".computers summary");
+  await follow(page, "button[value=finish]");
+  await waitForText(page, ".computers", "Finishing");
+  await follow(page, "button[value=resume]");
+  await waitForText(page, ".computers", "Computing");
 
   await (await page.createCDPSession()).send("Network.setUserAgentOverride",
     { userAgent: "test", acceptLanguage: "de-AT" });

@@ -31,6 +31,10 @@ impl Site {
             result => result.map_err(Failure::failed)?,
         };
         let snapshot: Snapshot = serde_json::from_str(&snapshot).unwrap_or_default();
+        if snapshot.projects.iter().any(|project| !project.coordinator.is_connected) {
+            // The worker may wait a while before it reconnects.
+            return sign_in_directly(&folder, context).await;
+        }
         let mut projects: Vec<usize> = snapshot.sites.iter().map(|site| site.number).collect();
         if projects.is_empty() {
             // Request a link anyway, so that the worker explains why there is none.
@@ -48,7 +52,7 @@ impl Site {
     }
 }
 
-/// Asks the coordinators with the folder's keys, when no worker is running.
+/// Asks the coordinators with the folder's keys, when the worker cannot.
 async fn sign_in_directly(folder: &Path, context: &Context) -> Result<(), Failure> {
     let raw = settings::read_folder_settings(folder).unwrap_or_default();
     settings::apply_proxy(&raw);

@@ -53,7 +53,9 @@ impl Agent {
                         .then_some((why.needed_bytes, why.offered_bytes)),
                     ..new("no-work", "No work", why.reason.clone())
                 },
-                None => new("no-work", "No work", String::new()),
+                None => {
+                    new("no-work", "No work", "the project has none for this computer".to_owned())
+                }
             },
         }
     }
@@ -68,7 +70,7 @@ impl Agent {
 
     fn pause_cause(&self, reason: &Reason) -> String {
         let cause = match reason {
-            Reason::Paused if self.machine.remote.has_paused() => {
+            Reason::Paused if self.machine.remote.is_in_effect() => {
                 "from your page on the project's site"
             }
             Reason::Rule(name) => match &**name {

@@ -32,9 +32,9 @@ impl Remote {
         self.state != RemoteState::Off
     }
 
-    /// Whether the current pause was commanded remotely, and so may be ended remotely.
-    pub(super) fn has_paused(&self) -> bool {
-        self.state == RemoteState::Paused
+    /// Whether the current pause or finish was commanded remotely, and so may be ended remotely.
+    pub(super) fn is_in_effect(&self) -> bool {
+        matches!(self.state, RemoteState::Paused | RemoteState::Finishing)
     }
 
     pub(super) fn allow(&mut self, is_allowed: bool) {
@@ -43,9 +43,9 @@ impl Remote {
         }
     }
 
-    /// A command on the machine itself takes over a remote pause.
+    /// A command on the machine itself takes over from a remote one.
     pub(super) fn on_local_command(&mut self) {
-        if self.has_paused() {
+        if self.is_in_effect() {
             self.set(RemoteState::On);
         }
     }
@@ -64,15 +64,13 @@ impl Agent {
             let Some(action) = action.filter(|_| self.machine.remote.is_allowed()) else {
                 continue;
             };
-            let is_paused_remotely = self.machine.remote.has_paused();
-            let (command, state) = match (action, self.machine.governor.owner_command()) {
-                (_, ControlCommand::Pause) if !is_paused_remotely => continue,
-                (_, ControlCommand::Snooze(_) | ControlCommand::Finish)
-                | (Action::Unspecified, _) => continue,
-                (Action::Resume, ControlCommand::Resume) => continue,
-                (Action::Pause, _) => (ControlCommand::Pause, RemoteState::Paused),
-                (Action::Resume, _) => (ControlCommand::Resume, RemoteState::On),
-                (Action::Finish, _) => (ControlCommand::Finish, RemoteState::On),
+            let is_running = self.machine.governor.owner_command() == ControlCommand::Resume;
+            let (command, state) = match action {
+                _ if !is_running && !self.machine.remote.is_in_effect() => continue,
+                Action::Unspecified => continue,
+                Action::Pause => (ControlCommand::Pause, RemoteState::Paused),
+                Action::Resume => (ControlCommand::Resume, RemoteState::On),
+                Action::Finish => (ControlCommand::Finish, RemoteState::Finishing),
             };
             tracing::info!(?command, "following a command from the project's site");
             self.machine.remote.set(state);
@@ -86,7 +84,7 @@ impl Agent {
     pub(super) fn report_state(&mut self) {
         let mut status = v1::RemoteStatus::default();
         if self.machine.remote.is_allowed() {
-            let (headline, can_resume) = (self.headline(), self.machine.remote.has_paused());
+            let (headline, can_resume) = (self.headline(), self.machine.remote.is_in_effect());
             let detail = match self.machine.governor.owner_command() {
                 ControlCommand::Pause if can_resume => String::new(),
                 ControlCommand::Pause => "on the computer itself, so resume it there".to_owned(),

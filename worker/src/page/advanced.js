@@ -30,7 +30,7 @@ function renderSlot({ number, state, work }, hasSeveralProjects) {
 
 function showWork({ slots, projects, compiling, governor, held }) {
   const { units, ready, reports, reported } = held;
-  setText("sentence", `Policy: ${governor.sentence}`);
+  setText("sentence", governor.sentence);
   $("slots").replaceChildren(...slots.map((slot) => renderSlot(slot, projects.length > 1)));
   setText("compiling",
     compiling ? t("Compiling {}: about {} %", compiling.job, compiling.about_percent) : "");

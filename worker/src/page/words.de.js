@@ -35,6 +35,7 @@ export default {
   "all open jobs are on hold": "alle offenen Aufträge sind angehalten",
   "a job needs {} of memory, and you offer {}":
     "ein Auftrag braucht {} Speicher, und Sie bieten {} an",
+  "the project has none for this computer": "das Projekt hat keine für diesen Computer",
   "for another {}": "noch {}",
   "Progress of the running units": "Fortschritt der laufenden Einheiten",
   "Worker controls": "Steuerung",
@@ -72,6 +73,7 @@ export default {
     "Den Zustand dieses Computers dort auf meiner Seite zeigen und das Pausieren erlauben",
   "Advanced": "Erweitert",
   "Running units": "Laufende Einheiten",
+  "Policy:": "Vorgabe:",
   "Slot {}": "Platz {}",
   "free": "frei",
   "running": "läuft",

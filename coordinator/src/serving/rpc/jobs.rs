@@ -126,10 +126,11 @@ impl v1::jobs_server::Jobs for Jobs {
         let before = (before > 0).then_some(JobId(before));
         let query = Query::Jobs { submitter: None, before, limit: page_size(limit) };
         let Answer::Jobs(rows) = self.0.query(query).await? else { return Err(unexpected_reply()) };
+        let leased = self.0.read(|store| leases_by_job(store)).await?;
         let (mut jobs, deadline) = (Vec::with_capacity(rows.len()), view::forecast_deadline());
         for job in rows {
             let disputes = view::disputes(&self.0, &job).await?;
-            jobs.push(v1::Job { disputes, ..view::listed(&self.0, job, deadline).await? });
+            jobs.push(v1::Job { disputes, ..view::listed(&self.0, job, &leased, deadline).await? });
         }
         Ok(Response::new(v1::ListJobsReply { jobs }))
     }

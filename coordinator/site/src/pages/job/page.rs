@@ -68,8 +68,10 @@ pub(crate) async fn show(cx: &Context) -> PageResult {
             @if let Some(units) = units { div data-live { (units) } }
             @else { p.faint { (cx.t("The results of this job are not public.")) } }
         }
-        @if access.may_manage(cx) { (actions::description(cx, &access, showcases.first())) }
-        @if access.may_manage(cx) { (actions::sharing(cx, &access, paper.as_ref())) }
+        @if access.may_manage(cx) {
+            (actions::sharing(cx, &access, paper.as_ref()))
+            (actions::description(cx, &access, showcases.first()))
+        }
     };
     Ok(layout::page(cx, &total.name, &content))
 }

@@ -131,6 +131,8 @@ async fn confirm_merge(cx: &Context) -> Result<Markup, Status> {
         (record.figures(cx))
         p { (cx.t("Continue only if this account is yours too. It gets your computers and their \
             credit, and can control them. This cannot be undone.")) }
+        p { (cx.t("That account keeps its name and team. Units that only these two accounts \
+            have confirmed are checked again by somebody else.")) }
         form method="post" {
             input type="hidden" name="code" value=(cx.field("code"));
             button.grave name="act" value="merge" { (cx.t("Merge the two accounts")) }

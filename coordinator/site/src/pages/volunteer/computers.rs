@@ -51,7 +51,8 @@ pub(super) async fn list(cx: &Context, owner: VolunteerId) -> Result<Markup, Sta
             if let Answer::Why(text) =
                 site.read_store(move |db| query::explain(db, subject, None, now)).await?
             {
-                (explanation, explained) = (text, explained + 1);
+                let cause = text.strip_prefix(&format!("host {} gets no work: ", host.id));
+                (explanation, explained) = (cause.unwrap_or(&text).to_owned(), explained + 1);
             }
         }
         rows.push(Row { host, computer, status, explanation });
@@ -119,6 +120,8 @@ impl Row {
             form method="post" action=(path) {
                 p { (cx.t("Removing a computer cannot be undone. You keep its credit. Your link \
                     and your recovery code are revoked, since that computer may have them.")) }
+                p { (cx.t("It gets no more work. To stop it at once, or to let it join again, run \
+                    “manyhands worker erase” on it.")) }
                 label.check {
                     input type="checkbox" name="sure" required; (cx.t("Yes, remove this computer"))
                 }
@@ -131,6 +134,7 @@ impl Row {
 fn controls(cx: &Context, path: &str, host: HostId, status: &RemoteStatus) -> Markup {
     let (action, label) = match status.can_resume {
         true => ("resume", cx.t("Resume")),
+        false if status.state == "finishing" => return html! {},
         false => ("pause", cx.t("Pause")),
     };
     html! { form #{ "control-" (host.0) } method="post" action=(path) {

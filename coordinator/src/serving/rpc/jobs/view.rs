@@ -56,14 +56,18 @@ pub(super) async fn message(shared: &Shared, job: Job) -> Result<v1::Job, Status
 pub(super) async fn listed(
     shared: &Shared,
     job: Job,
+    leased: &BTreeMap<JobId, u32>,
     deadline: Instant,
 ) -> Result<v1::Job, Status> {
-    match job.is_header() {
-        true => {
-            summary(shared, &job, &workflow::stages(shared, job.clone()).await?, deadline).await
-        }
-        false => with_forecast(shared, job, deadline).await,
-    }
+    let (ids, message) = if job.is_header() {
+        let stages = workflow::stages(shared, job.clone()).await?;
+        (stages.iter().map(|it| it.id).collect(), summary(shared, &job, &stages, deadline).await?)
+    } else {
+        (vec![job.id], with_forecast(shared, job, deadline).await?)
+    };
+    let replicas_leased = ids.iter().filter_map(|id| leased.get(id)).sum();
+    let credit = shared.read(move |store| ids.iter().map(|id| Ok(store.credit_of(*id)?.0)).sum());
+    Ok(v1::Job { replicas_leased, credit_micro: credit.await?, ..message })
 }
 
 /// The message for a header, with the totals and the forecast of its workflow.
