@@ -57,7 +57,9 @@ fn daily_statistics() -> String {
 #[ignore = "regenerates the screenshots in worker/docs"]
 fn pictures_of_the_page() {
     let mut browser = Browser::start().expect("a Chromium");
-    let mut grid = Grid::start();
+    let mut grid = Grid::stopped("site.name = 'Folding for everybody'\n");
+    grid.start_coordinator();
+    grid.ok(&["join", &grid.invite(&["--role", "scientist"]), "--name", "the protein group"]);
     let sensors = grid.text("sensors");
     let readings = "idle = 600\ntemperature = 61.5\nload of others = 0.2\n\
                 battery = 87\non battery = no\n\
@@ -78,7 +80,9 @@ fn pictures_of_the_page() {
     grid.submit_text(&job.replace("protein.png", &format!("{folder}/protein.png")));
     let output = run(&grid.path("profile"), &["worker", "page", "--data", &grid.text("attic")]);
     browser.open(&stdout(&output));
-    browser.wait_for("!find('#preview').hidden && text('#donated') !== '–'");
+    // A folded protein fills more of the picture than an extended one.
+    let pixels = "find('#preview').getContext('2d').getImageData(0, 0, 192, 192).data";
+    browser.wait_for(&format!("{pixels}.filter((it, at) => at % 4 < 3 && it > 90).length > 9000"));
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../worker/docs");
     browser.screenshot(1280, "light", &docs.join("page.png"));
     browser.screenshot(400, "dark", &docs.join("page-narrow.png"));

@@ -89,7 +89,9 @@ async function checkAppearance(page, name) {
   await page.bringToFront();
   await page.evaluate(axe.source);
   for (const [value, viewport] of ["light", "dark"].flatMap((it) => [[it, DESKTOP], [it, PHONE]])) {
-    await page.emulateMediaFeatures([{ name: "prefers-color-scheme", value }]);
+    // Without transitions, which would be measured halfway.
+    const still = { name: "prefers-reduced-motion", value: "reduce" };
+    await page.emulateMediaFeatures([{ name: "prefers-color-scheme", value }, still]);
     await page.setViewport(viewport);
     const label = `${name}-${value}-${viewport.width}`;
     if (SCREENSHOTS) await page.screenshot({ path: `${SCREENSHOTS}/${label}.png`, fullPage: true });

@@ -157,9 +157,9 @@ impl Model<'_> {
         for (sample, count) in [(unstarted, unstarted_count), (ready, ready_count.into())] {
             let work: u128 = sample.iter().map(|index| self.work(*index)).sum();
             backlog.work += work * count / sample.len().max(1) as u128;
-            // No host has the id 0, so this is the time on a host of average speed.
-            let longest = sample.iter().map(|index| self.duration(*index, HostId(0))).max();
-            backlog.critical_path = backlog.critical_path.max(longest.unwrap_or_default());
+            let longest = sample.iter().map(|index| self.work(*index)).max().unwrap_or(0);
+            let on_average_host = scale(self.totals.wall, longest, self.totals.work);
+            backlog.critical_path = backlog.critical_path.max(on_average_host);
         }
         let Totals { wall, reports, .. } = self.totals;
         let generations = scale(wall, generations_left(job).into(), reports.into());
