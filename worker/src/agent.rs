@@ -22,6 +22,7 @@ mod pool;
 mod project;
 mod recovery;
 mod remote;
+mod remote_consent;
 mod requests;
 mod resources;
 mod run_spec;

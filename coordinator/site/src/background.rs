@@ -44,7 +44,7 @@ pub(crate) async fn follow_ledger(site: &SiteState) {
 /// may have been restored from a backup.
 async fn reconcile(site: &SiteState) -> Result<(), Status> {
     let summed = site.community.read(totals::summed_rows).await?;
-    let applied = site.community.read(accounts::owners).await?;
+    let applied = site.community.read(totals::owners).await?;
     let stored = site.read_store(|store| Ok((store.ledger_head()?, store.merged_volunteers()?)));
     let (head, merged) = stored.await?;
     let merged = BTreeMap::from_iter(merged);
@@ -65,7 +65,7 @@ async fn reconcile(site: &SiteState) -> Result<(), Status> {
 
 /// Moves the totals and profiles of the volunteers that the engine has merged.
 pub(crate) async fn apply_merges(site: &SiteState) -> Result<(), Status> {
-    let applied = site.community.read(accounts::owners).await?;
+    let applied = site.community.read(totals::owners).await?;
     for (volunteer, owner) in site.read_store(|store| store.merged_volunteers()).await? {
         if applied.get(&volunteer) != Some(&owner) {
             site.community.write(move |db| accounts::merge(db, volunteer, owner)).await?;

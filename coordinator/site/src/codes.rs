@@ -1,35 +1,15 @@
 //! An account's codes: the link that adds a computer, and the recovery code. Both have the form of
 //! an invite, so that every release of the worker accepts them.
 
-use std::net::IpAddr;
-use std::num::NonZeroU32;
-
 use manyhands_core::api::command::{Command, SetCode};
 use manyhands_core::base::digest::Digest;
-use manyhands_core::base::id::VolunteerId;
 use manyhands_core::host::linked::LINKED_MAX;
 use manyhands_core::host::volunteer::CodeKind;
 use manyhands_core::store::Store as _;
 use manyhands_proto::invite::{Invite, Token};
 use tonic::Status;
 
-use crate::rate_limit::Buckets;
 use crate::{Context, public_invite};
-
-/// The number of codes that can be created or tried at once. After that, it is one per minute.
-const BURST: NonZeroU32 = NonZeroU32::new(20).unwrap();
-
-#[derive(Debug)]
-pub(crate) struct CodeLimits {
-    created: Buckets<VolunteerId>,
-    tried: Buckets<IpAddr>,
-}
-
-impl CodeLimits {
-    pub(crate) fn new() -> Self {
-        Self { created: Buckets::per_minute(BURST), tried: Buckets::per_minute(BURST) }
-    }
-}
 
 fn limit(cx: &Context, is_admitted: bool) -> Result<(), Status> {
     let message = cx.t("Too many attempts. Please try again in a minute.");

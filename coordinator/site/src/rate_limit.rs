@@ -1,6 +1,7 @@
 //! A keyed token-bucket rate limiter, built on the `governor` crate.
 
 use std::hash::Hash;
+use std::net::IpAddr;
 use std::num::NonZeroU32;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -8,6 +9,7 @@ use governor::clock::{Clock, MonotonicClock};
 use governor::middleware::NoOpMiddleware;
 use governor::state::keyed::HashMapStateStore;
 use governor::{Quota, RateLimiter};
+use manyhands_core::base::id::VolunteerId;
 
 /// Full buckets are dropped after this many calls. The table therefore holds the keys that were
 /// active within one refill period, plus at most this many others.
@@ -49,6 +51,22 @@ impl<K: Hash + Eq + Clone, C: Clock> Buckets<K, C> {
             self.limiter.retain_recent();
         }
         self.limiter.check_key(key).is_ok()
+    }
+}
+
+/// The number of codes that can be created or tried at once. After that, it is one per minute.
+const CODES_BURST: NonZeroU32 = NonZeroU32::new(20).unwrap();
+
+/// Limits how often accounts' codes are created and tried.
+#[derive(Debug)]
+pub(crate) struct CodeLimits {
+    pub(crate) created: Buckets<VolunteerId>,
+    pub(crate) tried: Buckets<IpAddr>,
+}
+
+impl CodeLimits {
+    pub(crate) fn new() -> Self {
+        Self { created: Buckets::per_minute(CODES_BURST), tried: Buckets::per_minute(CODES_BURST) }
     }
 }
 

@@ -14,12 +14,12 @@ use tokio::net::TcpListener;
 use tokio::sync::{Mutex, Semaphore, watch};
 
 use crate::acme::Acme;
-use crate::codes::CodeLimits;
 use crate::community::Community;
 use crate::config::SiteConfig;
 use crate::content::Content;
 use crate::grid::{Grid, GridInfo};
 use crate::language::Languages;
+use crate::rate_limit::CodeLimits;
 use crate::sessions::SessionStore;
 use crate::state::SiteState;
 use crate::tabs::TabLimits;

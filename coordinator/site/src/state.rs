@@ -11,12 +11,12 @@ use manyhands_store::SqlStore;
 use tokio::sync::{Mutex, Semaphore, oneshot, watch};
 use tonic::Status;
 
-use crate::codes::CodeLimits;
 use crate::community::Community;
 use crate::config::SiteConfig;
 use crate::content::Content;
 use crate::grid::{Grid, GridInfo};
 use crate::language::Languages;
+use crate::rate_limit::CodeLimits;
 use crate::sessions::SessionStore;
 use crate::tabs::TabLimits;
 

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use super::governor::GovernorDriver;
 use super::pilot::Pilot;
 use super::pool::{SlotPool, slot_folder};
-use super::remote::Remote;
+use super::remote_consent::Remote;
 use super::throttle::DutyCycle;
 use crate::clock;
 use crate::config::Config;

@@ -3,8 +3,6 @@
 //! The ledger keeps the volunteer that each host enrolled under. So the table `merged` repeats the
 //! engine's merges, and totals are stored under the current owner.
 
-use std::collections::BTreeMap;
-
 use manyhands_core::base::id::{HostId, VolunteerId};
 use manyhands_store::sql::{Queries as _, Result, Sql, params};
 
@@ -43,14 +41,6 @@ pub(crate) fn set_computer(db: &dyn Sql, host: HostId, computer: &Computer) -> R
 pub(crate) fn computers(db: &dyn Sql, only_listed: bool) -> Result<Vec<HostId>> {
     let sql = "select host from computer where is_listed >= ?1 order by host";
     db.list(sql, [only_listed], |(host,)| Ok(HostId(count(host))))
-}
-
-/// Each merged volunteer's owner.
-pub(crate) fn owners(db: &dyn Sql) -> Result<BTreeMap<VolunteerId, VolunteerId>> {
-    let id = |id| VolunteerId(count(id));
-    let rows =
-        db.list("select volunteer, owner from merged", (), |(from, to)| Ok((id(from), id(to))));
-    Ok(rows?.into_iter().collect())
 }
 
 /// The account that a volunteer is part of.

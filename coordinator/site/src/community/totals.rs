@@ -10,7 +10,6 @@ use manyhands_core::credit::MicroCredits;
 use manyhands_store::Payment;
 use manyhands_store::sql::{Queries as _, Result, Sql, params};
 
-use super::accounts;
 use super::profiles::Profile;
 use crate::async_sql::count;
 
@@ -75,7 +74,7 @@ impl LedgerSums {
                 return Ok(());
             }
             let (mut by_period, mut by_job) = (BTreeMap::new(), BTreeMap::new());
-            let owners = accounts::owners(db)?;
+            let owners = owners(db)?;
             for ([day, job, volunteer], sum) in &self.sums {
                 let owner = owners.get(&VolunteerId(*volunteer)).map_or(*volunteer, |it| it.0);
                 let (at, owner) = (Timestamp(day * DAY_MS), owner.cast_signed());
@@ -95,6 +94,14 @@ impl LedgerSums {
             Ok(())
         })
     }
+}
+
+/// Each merged volunteer's owner.
+pub(crate) fn owners(db: &dyn Sql) -> Result<BTreeMap<VolunteerId, VolunteerId>> {
+    let id = |id| VolunteerId(count(id));
+    let rows =
+        db.list("select volunteer, owner from merged", (), |(from, to)| Ok((id(from), id(to))));
+    Ok(rows?.into_iter().collect())
 }
 
 /// Adds one volunteer's totals to another's, and deletes them. The caller provides the transaction.

@@ -44,7 +44,7 @@ const PROFILE_2_DIGESTS: [(&[u8], &str); 6] = [
     ),
     (
         include_bytes!("../../../../tasks/wasm/dedoppler.wasm"),
-        "6817bd4ade94a24ff400bbee8d0f500e5a018567752b428b098e2565ec7f681c",
+        "4a88b55906de2e1b2943f83c520ebe1627eede3c27764d839cf7dda1ef818f87",
     ),
     (
         include_bytes!("../../../../tasks/wasm/lennard-jones.wasm"),

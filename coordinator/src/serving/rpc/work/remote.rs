@@ -12,27 +12,6 @@ use tonic::Status;
 use super::session::Session;
 use crate::shared::Shared;
 
-#[derive(Debug, Default)]
-pub(super) struct OwnerChannel {
-    /// Whether the worker understands `NoWork`.
-    pub(super) shows_no_work: bool,
-    /// The reason that was last sent.
-    no_work: v1::NoWork,
-    /// Whether the worker allows remote control.
-    pub(super) is_controlled: bool,
-}
-
-impl OwnerChannel {
-    pub(super) fn new(shows_no_work: bool) -> Self {
-        Self { shows_no_work, ..Self::default() }
-    }
-
-    /// Whether the worker shows a reason that may be about a job, and so may end with it.
-    pub(super) fn has_reason(&self) -> bool {
-        !self.no_work.reason.is_empty()
-    }
-}
-
 /// Waits until the owner has a command for the host. Boxed, because few hosts need it.
 pub(super) async fn command_due(shared: &Arc<Shared>, host: HostId) {
     Box::pin(shared.remote.wait_for_command(host)).await;

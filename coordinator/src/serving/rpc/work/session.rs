@@ -22,7 +22,6 @@ use tokio::sync::{broadcast, mpsc, oneshot};
 use tonic::Status;
 
 use super::demand::Demand;
-use super::remote::OwnerChannel;
 use super::reports::{Batch, Credit};
 use super::sent_leases::SentLeases;
 use crate::engine::{EngineError, HostConnection};
@@ -76,6 +75,28 @@ pub(super) struct Session {
     pub(super) owner: OwnerChannel,
     /// A liveness probe, which the worker's next message answers.
     pub(super) probe: Option<oneshot::Sender<()>>,
+}
+
+/// What the stream knows about the worker's display and remote control.
+#[derive(Debug, Default)]
+pub(super) struct OwnerChannel {
+    /// Whether the worker understands `NoWork`.
+    pub(super) shows_no_work: bool,
+    /// The reason that was last sent.
+    pub(super) no_work: v1::NoWork,
+    /// Whether the worker allows remote control.
+    pub(super) is_controlled: bool,
+}
+
+impl OwnerChannel {
+    pub(super) fn new(shows_no_work: bool) -> Self {
+        Self { shows_no_work, ..Self::default() }
+    }
+
+    /// Whether the worker shows a reason that may be about a job, and so may end with it.
+    pub(super) fn has_reason(&self) -> bool {
+        !self.no_work.reason.is_empty()
+    }
 }
 
 impl Session {

@@ -25,10 +25,10 @@ use tokio::time::{sleep, timeout};
 use tonic::Status;
 
 use super::demand::Demand;
-use super::remote::{OwnerChannel, command_due};
+use super::remote::command_due;
 use super::reports::{Batch, Credit, Validated};
 use super::sent_leases::SentLeases;
-use super::session::{Caller, CommandResult, Outbound, Purpose, Session};
+use super::session::{Caller, CommandResult, Outbound, OwnerChannel, Purpose, Session};
 use super::{claims, hello, leases, reports};
 use crate::engine::EngineError;
 use crate::serving::rpc::types::check_length;
