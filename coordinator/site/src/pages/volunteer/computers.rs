@@ -105,7 +105,7 @@ impl Row {
     fn settings(&self, cx: &Context, path: &str, name: &str) -> Markup {
         html! {
             form method="post" action=(path) {
-                (field(cx.t("Name (only you see it)"), "name", name))
+                (field(cx.t("Name (only you see it)"), "label", name))
                 label.check {
                     input type="checkbox" name="listed" checked[self.computer.is_listed];
                     (cx.t("List its credit, system and cores in the public statistics"))
@@ -154,7 +154,7 @@ pub(crate) async fn update(cx: &Context) -> PageResult {
         "finish" => send(cx, id, Action::Finish).await?,
         "rename" => {
             let computer =
-                Computer { name: cx.line("name")?, is_listed: !cx.field("listed").is_empty() };
+                Computer { name: cx.line("label")?, is_listed: !cx.field("listed").is_empty() };
             cx.site.community.write(move |db| accounts::set_computer(db, id, &computer)).await?;
         }
         "remove" if !cx.field("sure").is_empty() => return remove(cx, &host, all.len()).await,
