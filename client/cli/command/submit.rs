@@ -211,8 +211,12 @@ pub(super) async fn read_workflow(
 
 /// The job is already submitted, so a failure is only a warning.
 async fn describe(context: &Context, session: &Session, job: u64, public: v1::DescribeRequest) {
+    let published = match public.publishes_results {
+        true => "published the description in [public], and the job's parameters and results",
+        false => "published the description in [public]",
+    };
     let Err(status) = session.describe(job, public).await else {
-        return context.terminal.note("published the description in [public]");
+        return context.terminal.note(published);
     };
     let cause = match status.code() {
         tonic::Code::Unimplemented => "the coordinator is too old".to_owned(),
