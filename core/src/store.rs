@@ -220,6 +220,11 @@ pub trait Store {
     fn hosts(&self, after: Option<HostId>, limit: usize) -> Result<Vec<Host>, StoreError>;
     /// Lists the hosts with this [owner](Host::owner), except [forgotten](Host::forgotten_at) ones.
     fn hosts_of(&self, volunteer: VolunteerId, limit: usize) -> Result<Vec<HostId>, StoreError>;
+    /// Loads the hosts that [`hosts_of`](Self::hosts_of) lists.
+    fn load_hosts_of(&self, volunteer: VolunteerId, limit: usize) -> Result<Vec<Host>, StoreError> {
+        let ids = self.hosts_of(volunteer, limit)?;
+        ids.into_iter().filter_map(|id| self.host(id).transpose()).collect()
+    }
     /// Lists the hosts whose [next deadline](Host::next_deadline_at) has passed, earliest first.
     fn hosts_due(&self, now: Timestamp, limit: usize) -> Result<Vec<Host>, StoreError>;
     /// Returns the earliest [`next_deadline_at`](Host::next_deadline_at) of all hosts.

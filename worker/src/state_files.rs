@@ -87,10 +87,10 @@ impl StateFiles {
     }
 
     pub(crate) fn read_remote(&self) -> RemoteState {
+        let is_held = matches!(self.read_command(), ControlCommand::Pause | ControlCommand::Finish);
         match self.text("remote").trim() {
-            "paused" if self.read_command() == ControlCommand::Pause => RemoteState::Paused,
-            "finishing" if self.read_command() == ControlCommand::Finish => RemoteState::Finishing,
-            "on" | "paused" | "finishing" => RemoteState::On,
+            "in effect" if is_held => RemoteState::InEffect,
+            "on" | "in effect" => RemoteState::On,
             _ => RemoteState::Off,
         }
     }
@@ -99,8 +99,7 @@ impl StateFiles {
         let text = match state {
             RemoteState::Off => "",
             RemoteState::On => "on\n",
-            RemoteState::Paused => "paused\n",
-            RemoteState::Finishing => "finishing\n",
+            RemoteState::InEffect => "in effect\n",
         };
         self.replace("remote", text);
     }
@@ -170,10 +169,8 @@ impl StateFiles {
 pub(crate) enum RemoteState {
     Off,
     On,
-    /// It is allowed, and has caused the current pause.
-    Paused,
-    /// It is allowed, and has told the worker to finish.
-    Finishing,
+    /// It is allowed, and has caused the current pause or finish.
+    InEffect,
 }
 
 fn parse_command(text: &str, now: Timestamp) -> ControlCommand {

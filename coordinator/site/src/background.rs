@@ -6,7 +6,7 @@ use std::time::Duration;
 use manyhands_core::base::limits::JOBS_OPEN_MAX;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::store::Store as _;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 use tonic::Status;
 
 use crate::clock;
@@ -17,6 +17,9 @@ use crate::state::SiteState;
 use crate::widgets::day;
 
 const INTERVAL: Duration = Duration::from_secs(3);
+
+/// A merge is applied by its request. This interval covers requests that were interrupted.
+const MERGE_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Ledger rows per query. Visitors' queries wait while it runs.
 const ROWS_PER_READ: usize = 10_000;
@@ -32,8 +35,11 @@ pub(crate) async fn follow_ledger(site: &SiteState) {
     while reconcile(site).await.is_err() {
         sleep(INTERVAL).await;
     }
+    let mut merged_at = Instant::now();
     loop {
-        drop(apply_merges(site).await);
+        if merged_at.elapsed() >= MERGE_INTERVAL && apply_merges(site).await.is_ok() {
+            merged_at = Instant::now();
+        }
         if add_new_rows(site).await.unwrap_or(0) < ROWS_PER_WRITE {
             sleep(INTERVAL).await;
         }

@@ -45,8 +45,8 @@ async fn set_code(cx: &Context, set: SetCode) -> Result<(), Status> {
     let exposed = cx.site.read_store(move |store| {
         let old = store.volunteer(owner)?.and_then(|volunteer| volunteer.recovery);
         let is_replaced = old.is_some() && set.kind == CodeKind::Recovery;
-        let ids = if is_replaced { store.hosts_of(owner, LINKED_MAX)? } else { Vec::new() };
-        ids.into_iter().filter_map(|id| store.host(id).transpose()).map(|it| Ok(it?.key)).collect()
+        let hosts = if is_replaced { store.load_hosts_of(owner, LINKED_MAX)? } else { Vec::new() };
+        Ok(hosts.iter().map(|host| host.key).collect())
     });
     let keys = exposed.await?;
     cx.site.grid.execute(Command::SetCode(set)).await?;

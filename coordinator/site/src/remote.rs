@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use manyhands_core::base::id::HostId;
-use manyhands_core::base::text::is_control;
+use manyhands_core::base::text::sanitise;
 use manyhands_core::base::time::Span;
 use manyhands_proto::v1::RemoteStatus;
 use manyhands_proto::v1::remote_command::Action;
@@ -49,11 +49,8 @@ impl RemoteControl {
 
     /// Stores a worker's state, or deletes it if it is empty.
     pub async fn set_status(&self, host: HostId, status: RemoteStatus) -> Result<(), Status> {
-        let plain = |text: &str| -> String {
-            text.chars().filter(|c| !is_control(*c)).take(TEXT_CHARS_MAX).collect()
-        };
-        let (host, state, detail) =
-            (host.0.cast_signed(), plain(&status.state), plain(&status.detail));
+        let [state, detail] = [status.state, status.detail].map(|it| sanitise(&it, TEXT_CHARS_MAX));
+        let host = host.0.cast_signed();
         let until = clock::now().plus(STATUS_LIFETIME).0.cast_signed();
         let sql = "insert into remote values (?1, ?2, ?3, ?4, 0, ?5) on conflict (host)
             do update set state = ?2, detail = ?3, can_resume = ?4, until = ?5";

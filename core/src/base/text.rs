@@ -48,6 +48,13 @@ pub fn is_control(character: char) -> bool {
     character.is_control() || matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
+/// Bounds untrusted text for display, and removes its [control characters](is_control).
+#[doc(hidden)]
+#[must_use]
+pub fn sanitise(text: &str, chars_max: usize) -> String {
+    text.chars().filter(|character| !is_control(*character)).take(chars_max).collect()
+}
+
 fn utf8(text: Vec<u8>, bom: usize) -> Result<String, NotText> {
     String::from_utf8(text).map_err(|error| NotText { at: bom + error.utf8_error().valid_up_to() })
 }
@@ -136,6 +143,11 @@ mod tests {
         ] {
             assert_eq!(decode(bytes.to_vec()), Err(NotText { at }));
         }
+    }
+
+    #[test]
+    fn sanitised_text_is_bounded_and_has_no_control_characters() {
+        assert_eq!(sanitise("\x1b[2J\u{202e}größer\n", 7), "[2Jgröß");
     }
 
     #[test]

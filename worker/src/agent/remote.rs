@@ -29,9 +29,9 @@ impl Agent {
             let (command, state) = match action {
                 _ if !is_running && !self.machine.remote.is_in_effect() => continue,
                 Action::Unspecified => continue,
-                Action::Pause => (ControlCommand::Pause, RemoteState::Paused),
+                Action::Pause => (ControlCommand::Pause, RemoteState::InEffect),
                 Action::Resume => (ControlCommand::Resume, RemoteState::On),
-                Action::Finish => (ControlCommand::Finish, RemoteState::Finishing),
+                Action::Finish => (ControlCommand::Finish, RemoteState::InEffect),
             };
             tracing::info!(?command, "following a command from the project's site");
             self.machine.remote.set(state);

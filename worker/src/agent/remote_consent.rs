@@ -19,7 +19,7 @@ impl Remote {
 
     /// Whether the current pause or finish was commanded remotely, and so may be ended remotely.
     pub(super) fn is_in_effect(&self) -> bool {
-        matches!(self.state, RemoteState::Paused | RemoteState::Finishing)
+        self.state == RemoteState::InEffect
     }
 
     pub(super) fn allow(&mut self, is_allowed: bool) {

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use manyhands_core::base::text::sanitise;
 use manyhands_net::link::Channel;
 use manyhands_proto::v1;
 use manyhands_proto::v1::remote_command::Action;
@@ -33,10 +34,6 @@ pub(super) struct Site {
     pub(super) reported: Option<(v1::RemoteStatus, Instant)>,
 }
 
-fn sanitize(text: &str, chars_max: usize) -> String {
-    text.chars().filter(|it| !it.is_control()).take(chars_max).collect()
-}
-
 impl Site {
     /// Forgets what belonged to the previous connection.
     pub(super) fn detach(&mut self) {
@@ -44,7 +41,7 @@ impl Site {
     }
 
     pub(super) fn set_no_work(&mut self, message: &v1::NoWork) {
-        self.no_work = v1::NoWork { reason: sanitize(&message.reason, TEXT_CHARS_MAX), ..*message };
+        self.no_work = v1::NoWork { reason: sanitise(&message.reason, TEXT_CHARS_MAX), ..*message };
     }
 
     /// The coordinator's reason for sending no work, unless it simply has none.
@@ -54,8 +51,8 @@ impl Site {
 
     pub(super) fn set_notices(&mut self, message: &v1::Notices) {
         let convert = |notice: &v1::Notice| Notice {
-            day: sanitize(&notice.day, DAY_CHARS),
-            text: sanitize(&notice.text, TEXT_CHARS_MAX),
+            day: sanitise(&notice.day, DAY_CHARS),
+            text: sanitise(&notice.text, TEXT_CHARS_MAX),
         };
         self.notices = Some(message.notices.iter().take(NOTICES_MAX).map(convert).collect());
     }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use manyhands_core::base::text::sanitise;
 use manyhands_core::base::time::Span;
 use manyhands_core::worker::retry::Retry;
 use manyhands_net::link::{Channel, Endpoint, LinkError};
@@ -220,8 +221,7 @@ async fn enrol(dialer: &Dialer, channel: &Channel) -> Result<u64, SessionError> 
         Ok(Ok(reply)) => {
             let v1::EnrolReply { host, warning, .. } = reply.into_inner();
             if !warning.is_empty() {
-                let plain = warning.chars().filter(|c| !c.is_control()).take(WARNING_CHARS_MAX);
-                tracing::warn!("{}", plain.collect::<String>());
+                tracing::warn!("{}", sanitise(&warning, WARNING_CHARS_MAX));
             }
             Ok(host)
         }

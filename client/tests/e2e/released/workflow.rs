@@ -38,6 +38,8 @@ fn finish(mut grid: Grid, folder: &Path) {
     let job = grid.submit(&grid.path("workflow.toml"));
     let newest = jobs.as_array().unwrap().iter().filter_map(|it| it["id"].as_u64()).max();
     assert_eq!(Some(job.0), newest, "the job file changed meaning");
+    let details = grid.ok(&["jobs", &job.0.to_string()]);
+    assert!(details.contains("STAGE") && details.contains("generations"), "{details}");
     grid.stop_coordinator();
     grid.restart_worker("ada").wait_for(|line| line.starts_with("waiting for the coordinator"));
     grid.wait_until(|grid| {

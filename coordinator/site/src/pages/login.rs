@@ -51,13 +51,13 @@ pub(crate) async fn recover(cx: &Context) -> PageResult {
     let code = codes::entered(cx)?;
     let host = cx.site.read_store(move |store| {
         let owner = store.volunteer_by_code(&code)?.filter(|owner| owner.recovery == Some(code));
+        let Some(owner) = owner else { return Ok(None) };
         let mut hosts = Vec::new();
-        for id in owner.map_or(Ok(Vec::new()), |owner| store.hosts_of(owner.id, LINKED_MAX))? {
+        for host in store.load_hosts_of(owner.id, LINKED_MAX)? {
             // A key can also be a scientist's, whose rights the code must not grant.
-            let Some(host) = store.host(id)?.filter(|host| host.revoked.is_none()) else {
-                continue;
-            };
-            hosts.extend(store.account(&host.key)?.is_none().then_some(host));
+            if host.revoked.is_none() && store.account(&host.key)?.is_none() {
+                hosts.push(host);
+            }
         }
         Ok(hosts.into_iter().max_by_key(|host| (!host.capabilities.is_browser(), host.seen_at)))
     });

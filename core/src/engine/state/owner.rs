@@ -31,9 +31,7 @@ impl Owner {
         };
         let volunteer = read(id)?;
         let volunteer = volunteer.merged_into.map_or(Ok(volunteer), read)?;
-        let ids = store.hosts_of(volunteer.id, LINKED_MAX + 1)?;
-        let hosts = ids.into_iter().filter_map(|id| store.host(id).transpose());
-        Ok(Self { hosts: hosts.collect::<Result<_, _>>()?, volunteer })
+        Ok(Self { hosts: store.load_hosts_of(volunteer.id, LINKED_MAX + 1)?, volunteer })
     }
 
     /// Loads the account of the host with this key, unless that host is erased.

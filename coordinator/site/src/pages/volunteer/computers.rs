@@ -29,14 +29,7 @@ struct Row {
 
 pub(super) async fn list(cx: &Context, owner: VolunteerId) -> Result<Markup, Status> {
     let (site, grid) = (&cx.site, &cx.site.grid);
-    let hosts = site.read_store(move |store| {
-        store
-            .hosts_of(owner, PAGE_MAX)?
-            .into_iter()
-            .filter_map(|id| store.host(id).transpose())
-            .collect()
-    });
-    let hosts: Vec<Host> = hosts.await?;
+    let hosts = site.read_store(move |store| store.load_hosts_of(owner, PAGE_MAX)).await?;
     let ids: Vec<HostId> = hosts.iter().map(|host| host.id).collect();
     let online = ids.iter().copied().filter(|id| grid.is_connected(*id)).collect();
     let mut statuses = grid.remote_control().statuses(online).await?;
