@@ -136,7 +136,7 @@ impl View {
         slots::draw(frame, slots, snapshot, self.scroll, self.theme);
         projects::draw(frame, projects, snapshot, self.theme);
         if area.width >= WIDE {
-            let thirds = [Constraint::Length(42), Constraint::Min(36), Constraint::Length(34)];
+            let thirds = [Constraint::Fill(7), Constraint::Fill(6), Constraint::Length(34)];
             let [left, middle, right] = Layout::horizontal(thirds).areas(below);
             today::draw(frame, left, snapshot, self.theme);
             days::draw(frame, middle, snapshot, self.theme);
