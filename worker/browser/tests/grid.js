@@ -1,10 +1,11 @@
 // A test grid on loopback: a real coordinator with its site, a native worker and a scientist.
 
 import { execFile, spawn } from "node:child_process";
-import { once } from "node:events";
+import { on, once } from "node:events";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
+import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 
@@ -112,6 +113,19 @@ export class Grid {
       priority = "inherited"\nlan = false`);
     const flags = ["--config", config, "--data", `${this.folder}/${name}`, "--join", invite];
     this.joined.set(name, await start(MANYHANDS, "worker", "--yes", ...flags));
+  }
+
+  /** Restarts such a worker with another invite or code, and waits until it logs `text`. */
+  async rejoin(name, invite, text) {
+    const old = this.joined.get(name);
+    await stop(old, "SIGTERM");
+    const args = [...old.spawnargs.slice(1, -1), invite];
+    const child = spawn(MANYHANDS, args, { stdio: ["ignore", "ignore", "pipe"] });
+    this.joined.set(name, child);
+    const signal = AbortSignal.timeout(60_000);
+    for await (const [line] of on(createInterface(child.stderr), "line", { signal })) {
+      if (line.includes(text)) break;
+    }
   }
 
   /** Runs a subcommand of `manyhands worker` for a worker that `join` has started. */

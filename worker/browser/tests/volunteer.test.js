@@ -175,6 +175,7 @@ test("two accounts merge, and the statistics have only what is public", async (t
   assert.deepEqual((await json(grid, "/stats/team.json")).map((team) => team.nusers), [2]);
 
   const link = await createSecret(grid, desktop, "link");
+  await grid.rejoin("laptop", link, "already has its own account");
   await follow(laptop, "a[href$='#merge']");
   await checkAppearance(laptop, "account");
   await laptop.type("[name=code]", ` ${link} `);

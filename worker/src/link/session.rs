@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use manyhands_core::base::text::sanitise;
 use manyhands_core::base::time::Span;
 use manyhands_core::worker::retry::Retry;
 use manyhands_net::link::{Channel, Endpoint, LinkError};
@@ -31,7 +30,8 @@ const RPC_TIMEOUT: Duration = Duration::from_secs(30);
 /// The size limit of a message from the coordinator.
 const MESSAGE_BYTES_MAX: usize = 4 << 20;
 
-const WARNING_CHARS_MAX: usize = 300;
+const FOREIGN_CODE: &str = "this computer already has its own account, so the link was not used; \
+    to merge both, run `manyhands worker site`, and paste the link under “Account”";
 
 /// An event from the link to the agent.
 #[derive(Debug)]
@@ -219,9 +219,9 @@ async fn enrol(dialer: &Dialer, channel: &Channel) -> Result<u64, SessionError> 
     let mut work = WorkClient::new(channel.clone());
     match timeout(RPC_TIMEOUT, work.enrol(request)).await {
         Ok(Ok(reply)) => {
-            let v1::EnrolReply { host, warning, .. } = reply.into_inner();
-            if !warning.is_empty() {
-                tracing::warn!("{}", sanitise(&warning, WARNING_CHARS_MAX));
+            let v1::EnrolReply { host, is_foreign_code, .. } = reply.into_inner();
+            if is_foreign_code {
+                tracing::warn!("{FOREIGN_CODE}");
             }
             Ok(host)
         }

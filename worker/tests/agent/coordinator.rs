@@ -216,7 +216,7 @@ impl Work for Service {
         if self.refuses {
             return Err(Status::permission_denied("an invite is needed"));
         }
-        Ok(Response::new(v1::EnrolReply { host: 7, volunteer: 3, warning: String::new() }))
+        Ok(Response::new(v1::EnrolReply { host: 7, volunteer: 3, is_foreign_code: false }))
     }
 
     async fn kept(

@@ -40,10 +40,6 @@ use crate::shared::{Shared, unexpected_reply};
 /// The capacity of a stream's outgoing queue.
 const OUTBOUND_MAX: usize = 16;
 
-/// A merge cannot be undone, so a code that somebody passes off as an invite must not cause one.
-const OTHER_ACCOUNT: &str = "this computer already has its own account, so the link was not used; \
-    to merge both, run `manyhands worker site`, and paste the link under “Account”";
-
 #[derive(Debug)]
 pub(super) struct Work(pub(super) Arc<Shared>);
 
@@ -73,11 +69,11 @@ impl v1::work_server::Work for Work {
         let enrol = Enrol { key, nickname, block, capabilities, token, copied_from };
         let reply = self.0.execute(Command::Enrol(enrol)).await?;
         let Reply::Enrolled { host, volunteer } = reply else { return Err(unexpected_reply()) };
+        // A merge cannot be undone, so a code that is passed off as an invite must not cause one.
         let issuer =
             self.0.read(move |store| token.map_or(Ok(None), |it| store.volunteer_by_code(&it)));
-        let is_foreign = issuer.await?.is_some_and(|issuer| issuer.id != volunteer);
-        let warning = if is_foreign { OTHER_ACCOUNT.to_owned() } else { String::new() };
-        Ok(Response::new(v1::EnrolReply { host: host.0, volunteer: volunteer.0, warning }))
+        let is_foreign_code = issuer.await?.is_some_and(|issuer| issuer.id != volunteer);
+        Ok(Response::new(v1::EnrolReply { host: host.0, volunteer: volunteer.0, is_foreign_code }))
     }
 
     async fn inputs(&self, request: Request<v1::InputsRequest>) -> RpcResult<v1::UnitInputs> {
