@@ -28,16 +28,28 @@ pub(super) fn forecast_deadline() -> Instant {
 
 /// The message with the job's stages, but without dispute statistics, which are slow to read.
 pub(super) async fn message(shared: &Shared, job: Job) -> Result<v1::Job, Status> {
-    let leased = shared.read(|store| leases_by_job(store)).await?;
-    let deadline = forecast_deadline();
-    let mut stages = Vec::new();
-    for stage in workflow::stages(shared, job.clone()).await? {
-        // A job without a header is its own last stage.
-        if stage.id != job.id {
-            stages.push(listed(shared, stage, &leased, deadline).await?);
-        }
+    let stages = workflow::stages(shared, job.clone()).await?;
+    let ids: Vec<JobId> = stages.iter().map(|stage| stage.id).collect();
+    let extra = shared.read(move |store| {
+        let credits: Result<Vec<_>, _> = ids.iter().map(|id| store.credit_of(*id)).collect();
+        Ok((credits?, leases_by_job(store)?))
+    });
+    let (credits, leased) = extra.await?;
+    let (mut messages, deadline) = (Vec::new(), forecast_deadline());
+    for (stage, credit) in stages.iter().zip(credits) {
+        let replicas_leased = leased.get(&stage.id).copied().unwrap_or(0);
+        let message = with_forecast(shared, stage.clone(), deadline).await?;
+        messages.push(v1::Job { credit_micro: credit.0, replicas_leased, ..message });
     }
-    Ok(v1::Job { stages, ..listed(shared, job, &leased, deadline).await? })
+    let message = match job.is_header() {
+        true => v1::Job {
+            credit_micro: messages.iter().map(|it| it.credit_micro).sum(),
+            replicas_leased: messages.iter().map(|it| it.replicas_leased).sum(),
+            ..summary(shared, &job, &stages, deadline).await?
+        },
+        false => messages.pop().ok_or_else(unexpected_reply)?,
+    };
+    Ok(v1::Job { stages: messages, ..message })
 }
 
 /// The message for a list of jobs, which has only the ids of a workflow's stages.
