@@ -3,7 +3,8 @@
 //! In a sweep from p = 3 to p = 4,999, units may differ by a factor of ten thousand, while
 //! neighbours hardly differ. So a unit's length is modelled as a product: one factor for the job,
 //! and one per axis for the band of values that the unit is in. Each report moves the factors
-//! towards its own length, by less once a band has samples.
+//! towards its own length. The bands with the fewest samples are the least certain, so they take
+//! most of the correction.
 
 use super::log::{DOUBLE, Log};
 use crate::job::shape::{Band, GridAxis, Shape};
@@ -11,8 +12,11 @@ use crate::job::shape::{Band, GridAxis, Shape};
 /// Maximum number of bands per axis. Each band has its own factor.
 const BANDS_MAX: u32 = 32;
 
-/// After a band's first report, each one corrects half of its error, capped at a factor of two.
-const SAMPLES_MAX: i32 = 2;
+/// A band's weight stops falling after about this many reports, so its factor can still change.
+const SAMPLES_MAX: i32 = 1_024;
+
+/// A band without samples is weighted as if it had seen this many reports.
+const PRIOR_SAMPLES: i32 = 16;
 
 /// An extrapolated trend changes a length at most 64-fold.
 const TREND_MAX: i32 = 6 * DOUBLE;
@@ -90,14 +94,15 @@ impl Lengths {
             self.base = length;
         }
         let error = length.over(self.estimate(index)).0;
-        let axes = i32::try_from(self.axes.len()).unwrap_or(i32::MAX).max(1);
+        let weights: i32 = self.axes.iter().map(|axis| axis.weight(axis.band_index(index))).sum();
         for axis in &mut self.axes {
             let at = axis.band_index(index);
-            let factor = axis.factor(at);
+            let (factor, weight) = (axis.factor(at), axis.weight(at));
             let band = &mut axis.bands[at];
+            // The cap limits the effect of an outlier on a band that has samples.
+            let step = if band.samples == 0 { error } else { error.clamp(-DOUBLE, DOUBLE) / 2 };
+            band.factor = factor.times(Log(step * weight / weights));
             band.samples = (band.samples + 1).min(SAMPLES_MAX);
-            let error = if band.samples == 1 { error } else { error.clamp(-DOUBLE, DOUBLE) };
-            band.factor = factor.times(Log(error / (axes * band.samples)));
         }
     }
 
@@ -140,6 +145,14 @@ impl Axis {
     fn band_index(&self, index: u32) -> usize {
         let at = u64::from(self.grid_axis.value(index)) * self.bands.len() as u64;
         usize::try_from(at / u64::from(self.grid_axis.count.max(1))).unwrap_or(0)
+    }
+
+    /// The share of a correction that band `at` takes, relative to the unit's other bands. The
+    /// bands of a short axis fill faster without being more certain, so their samples count less.
+    fn weight(&self, at: usize) -> i32 {
+        let bands = i32::try_from(self.bands.len()).unwrap_or(1);
+        let samples = (self.bands[at].samples * bands).min(SAMPLES_MAX);
+        SAMPLES_MAX * PRIOR_SAMPLES / (PRIOR_SAMPLES + samples)
     }
 
     /// Extrapolates from the nearer half of the sampled bands to a band beyond them.
@@ -204,6 +217,14 @@ mod tests {
     fn inner_axis_can_determine_the_length() {
         let length = |index: u32| 1_000_000_u64 << (index % 10);
         assert_accuracy(&[50, 10], length, &evenly_spaced(500, 167), 130);
+    }
+
+    #[test]
+    fn first_report_of_a_band_is_not_attributed_to_a_well_sampled_axis() {
+        let length = |index: u32| 1_000_000_u64 << (index % 10);
+        let shortest = (0..500).step_by(10);
+        let samples: Vec<u32> = shortest.cycle().take(250).chain(1..10).collect();
+        assert_accuracy(&[50, 10], length, &samples, 130);
     }
 
     #[test]
