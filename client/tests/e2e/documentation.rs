@@ -56,7 +56,7 @@ const SKIPPED: [(&str, &str); 36] = [
     ),
     ("pip install ./python", "it builds the program; `python/check.sh` tests the package"),
     (
-        "sudo apt install ./manyhands_0.3.0-1_amd64.deb",
+        "sudo apt install ./manyhands_0.4.0-1_amd64.deb",
         "it changes the machine; `deploy/check.sh` makes the package",
     ),
     ("sha256sum --check --ignore-missing SHA256SUMS", "it is for files of a release"),
