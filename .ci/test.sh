@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests steps.sh and cache.sh.
+# Tests steps.sh, cache.sh and Cargo's runner.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 work=$(mktemp -d)
@@ -58,6 +58,30 @@ cache_keeps_the_latest_entries_that_fit_and_foreign_files() {
         MANYHANDS_CI_CACHE_MIB=6 trim_cache'
     [ "$(find "$work/cache" -type f -printf '%f\n' | sort | xargs)" = '1 3' ]
     [ -d "$work/cache/notes" ]
+}
+
+runner_keeps_the_status_and_ends_a_hung_test_with_its_children() {
+    mkdir "$work/deps"
+    rustc --test -o "$work/deps/tests" - <<'RUST'
+#[test] fn passes() {}
+#[test] fn fails() { panic!() }
+#[test] fn hangs() {
+    let lock = std::env::var("work").unwrap() + "/child";
+    std::process::Command::new("flock").args([&lock, "sleep", "1000"]).status().unwrap();
+}
+RUST
+    local run='.cargo/runner.sh "$work/deps/tests"'
+    expect 0 "$run passes"
+    grep -q '^test passes ... ok' "$work/output"
+    expect 101 "$run fails"
+    for threads in 1 3; do
+        expect 124 "MANYHANDS_TEST_TIMEOUT=3 $run --test-threads $threads fails hangs"
+        [ "$(sed '1,/these are unfinished/d' "$work/output" | grep -xE 'fails|hangs')" = hangs ]
+        flock --timeout 60 "$work/child" true
+    done
+    # A program of `cargo run` replaces the runner, and keeps its standard input.
+    expect 0 'echo input | exec .cargo/runner.sh /bin/cat'
+    grep -qx input "$work/output"
 }
 
 for name in $(declare -F | cut -d ' ' -f 3 | grep -vx expect); do

@@ -1,9 +1,17 @@
-"""Fixtures for the private grid that tests share, because starting Python in it is slow."""
+"""Timeouts, and the private grid that tests share, because starting Python in it is slow."""
 
 import pytest
 
 from manyhands import Grid
 from prerequisites import require_grid
+
+LONG_TIMEOUT_S = 3600
+
+
+def pytest_collection_modifyitems(items):
+    for item in items:
+        if item.get_closest_marker("long"):
+            item.add_marker(pytest.mark.timeout(LONG_TIMEOUT_S))
 
 
 @pytest.fixture(scope="session")
