@@ -14,8 +14,6 @@ export XDG_CACHE_HOME MAMBA_ROOT_PREFIX=$XDG_CACHE_HOME/mamba npm_config_cache=$
 export MANYHANDS_SOURCES=${MANYHANDS_SOURCES:-$XDG_CACHE_HOME/sources}
 LIBF2C=$(cache_entry fortran "$(grep '^libf2c ' deploy/sources/pins.txt)")
 export LIBF2C
-# The WASI project's own test programs, if they are beside this checkout.
-export WASI_TESTSUITE=${WASI_TESTSUITE:-$PWD/../shared/wasi-testsuite}
 
 # Cargo names each dependency's files after its version, features and profile. So a new lock file
 # reuses the entry, and `trim_cache` bounds what accumulates.
@@ -28,8 +26,8 @@ RUST_TEST_THREADS=$(($(nproc) + 1))
 export RUST_TEST_THREADS
 
 python_packages=(astropy attrs hypothesis ipykernel joblib kubernetes-validate lmfit matplotlib
-    mpmath mypy nbclient networkx numba numpy pandas pandas-stubs pytest scikit-learn scipy
-    statsmodels sympy tqdm uv xarray)
+    mpmath mypy nbclient networkx numba numpy pandas pandas-stubs pytest pytest-timeout
+    scikit-learn scipy statsmodels sympy tqdm uv xarray)
 venv=$(cache_entry python "$(python3 -VV)" "$(date +%Y-%m)" "${python_packages[@]}")
 conda_packages=(actionlint docker-compose seaweedfs)
 conda=$(cache_entry servers "${conda_packages[@]}")

@@ -39,10 +39,10 @@ fn main() -> ExitCode {
 }
 
 fn every_program_passes() -> Completion {
-    let suite = std::env::var_os("WASI_TESTSUITE").map(PathBuf::from);
-    let Some(suite) = suite.filter(|suite| suite.is_dir()) else {
+    let Some(suite) = std::env::var_os("WASI_TESTSUITE").map(PathBuf::from) else {
         return Completion::ignored_with("set WASI_TESTSUITE to the WASI test suite's folder");
     };
+    assert!(suite.is_dir(), "WASI_TESTSUITE is not a folder: {}", suite.display());
     let sandbox = Sandbox::new(None).unwrap();
     let (mut passed, mut failed) = (0, Vec::new());
     for program in programs(&suite) {
