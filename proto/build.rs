@@ -22,7 +22,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .build_server(grpc)
         .codec_path("crate::codec::SmallBuffers")
         .bytes(".")
-        // `Run` is ten times the size of the other `Order` variants.
+        // `Run` is ten times the size of the other requests to a slot.
         .boxed(".manyhands.slot.v1.Order.order.run")
         .compile_fds(descriptors)?;
     Ok(())

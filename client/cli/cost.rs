@@ -38,7 +38,7 @@ pub(crate) struct Cost {
 /// The replicas per unit with the fewest hosts that a confidence needs.
 fn replicas(confidence: &Confidence, units: u32) -> f64 {
     let plan = Plan::new(confidence);
-    plan.copies_per_hundred_units(units, plan.founders()) as f64 / 100.0
+    plan.copies_per_hundred_units(units, plan.trusted_parties_min()) as f64 / 100.0
 }
 
 impl Cost {
@@ -65,7 +65,8 @@ impl Cost {
     pub(crate) fn summary(&self) -> Option<String> {
         let [native, grid] = [self.native_core_hours?, self.grid_core_hours?].map(core_time);
         let basis = if self.native_is_measured { "" } else { " and a typical slowdown" };
-        let (replicas, timed) = (self.replicas_per_unit, counted(self.timed_units, "checked unit"));
+        let replicas = self.replicas_per_unit;
+        let timed = counted(self.timed_units, "checked unit");
         let plural = if replicas > 1.0 { "s" } else { "" };
         Some(format!(
             "about {native} natively; {grid} on the grid, with {replicas} replica{plural} per unit \
@@ -76,7 +77,7 @@ impl Cost {
     /// Describes the saving of a confidence, if there is any.
     pub(crate) fn saving(&self) -> Option<String> {
         let percent = 100.0 * self.confidence_saving.filter(|share| *share >= 0.01)?;
-        let hosts = Plan::new(&SUGGESTED).founders();
+        let hosts = Plan::new(&SUGGESTED).trusted_parties_min();
         Some(format!(
             "`confidence = \"{SUGGESTED}\"` would save about {percent:.0} % of the CPU time if \
              {hosts} volunteers share the job; each further one needs some audits"

@@ -5,6 +5,7 @@ use std::fmt::Display;
 
 use manyhands::fetch::FetchError;
 use manyhands::following::FollowError;
+use manyhands::internal::{ExportTargetInUse, FolderInUse};
 use manyhands::ledger::ExportError;
 use manyhands::local_run::LocalRunError;
 use manyhands::profile::ProfileError;
@@ -15,6 +16,7 @@ use manyhands_console::failure::Failure;
 use manyhands_coordinator::StorageError;
 use manyhands_coordinator::backup::BackupError;
 use manyhands_coordinator::blobs::BlobError;
+use manyhands_coordinator::internal::{BackupOfOtherGrid, InvalidSource, TargetNotEmpty};
 use manyhands_coordinator::migrate::MigrateError;
 use manyhands_coordinator::reconcile::ReconcileError;
 
@@ -50,9 +52,9 @@ pub(crate) fn reconcile(error: ReconcileError) -> Failure {
 
 pub(crate) fn backup(error: BackupError) -> Failure {
     match error {
-        BackupError::NotOne { .. } // not a backup
-        | BackupError::Taken(_) // the target is not empty
-        | BackupError::Other(_) // a backup of another grid
+        InvalidSource { .. }
+        | TargetNotEmpty(_)
+        | BackupOfOtherGrid(_)
         | BackupError::Live(_)
         | BackupError::Overlap(..)
         | BackupError::Ahead { .. } // the backup has more data than the source
@@ -67,7 +69,7 @@ pub(crate) fn backup(error: BackupError) -> Failure {
 pub(crate) fn fetch(error: FetchError) -> Failure {
     match error {
         FetchError::Refused(status) => status.into(),
-        FetchError::Taken(_) => Failure::bad_input(error).hint("choose another folder with --to"),
+        FolderInUse(_) => Failure::bad_input(error).hint("choose another folder with --to"),
         FetchError::Incomplete(_) => Failure::failed(error)
             .hint("the grid will restore or recompute these files; fetch again later"),
         _ => Failure::failed(error)
@@ -78,7 +80,7 @@ pub(crate) fn fetch(error: FetchError) -> Failure {
 pub(crate) fn export(error: ExportError) -> Failure {
     match error {
         ExportError::Refused(status) => status.into(),
-        ExportError::Taken(_) => Failure::bad_input(error),
+        ExportTargetInUse(_) => Failure::bad_input(error),
         _ => Failure::failed(error),
     }
 }

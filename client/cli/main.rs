@@ -20,7 +20,7 @@ use clap::CommandFactory as _;
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::Terminal;
 use manyhands_coordinator::Allocator;
-use manyhands_core::base::path::at_home;
+use manyhands_core::internal::expand_home;
 use manyhands_driver::Call;
 
 use crate::cli::{Cli, Command};
@@ -59,7 +59,7 @@ fn expand_tilde(argument: OsString) -> OsString {
     if !path.starts_with("~/") {
         return argument;
     }
-    let path = at_home(path.into(), std::env::home_dir());
+    let path = expand_home(path.into(), std::env::home_dir());
     OsString::from(flag + &path.to_string_lossy())
 }
 

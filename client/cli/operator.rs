@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use manyhands::session::Session;
 use manyhands_console::failure::Failure;
+use manyhands_net::internal::LanEndpoint;
 use manyhands_net::link::Endpoint;
 use manyhands_os::advice;
 use manyhands_proto::identity::Identity;
@@ -106,7 +107,7 @@ pub(crate) async fn invite(
     match address.endpoint() {
         Endpoint::Pinned { address, key } => Ok(Invite::new(address.clone(), *key, Some(token))),
         // A coordinator always records a concrete address, so this is the plain-text case.
-        Endpoint::Plain(_) | Endpoint::Nearby(_) => {
+        Endpoint::Plain(_) | LanEndpoint(_) => {
             Err(Failure::failed("a coordinator without TLS cannot issue invites")
                 .hint("start it with TLS, or let anyone enrol with `open_enrolment = true`"))
         }

@@ -78,7 +78,7 @@ impl DownloadError {
     pub fn is_lost_blob(&self) -> bool {
         match self {
             Self::Io { .. } => false,
-            Self::Spoilt { .. } => true, // corrupt data
+            Self::Spoilt { .. } => true,
             Self::Refused(status) => {
                 matches!(status.code(), Code::NotFound | Code::DataLoss | Code::OutOfRange)
             }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::peer::{CoordinatorLocator, DialTarget, Reach};
+use manyhands_net::internal::{DiscoveryTimedOut, LanEndpoint};
 use manyhands_net::link::{self, Endpoint, Link, LinkError};
 use manyhands_net::mdns::{Found as Announcement, Search};
 use manyhands_proto::identity::{Identity, PublicKey};
@@ -71,8 +72,7 @@ pub async fn open(
         let announced = search_lan(&locator).await;
         link = link::connect_first(announced, identity).await.filter(Result::is_ok).or(link);
     }
-    // `Unannounced`: no coordinator was discovered in time.
-    let Link { channel, place: target, endpoint } = link.unwrap_or(Err(LinkError::Unannounced))?;
+    let Link { channel, place: target, endpoint } = link.unwrap_or(Err(DiscoveryTimedOut))?;
     let session = Session::over(channel);
     refresh_record(profile, &session, &mut locator, &target.key, now).await?;
     let mut moved_to = None;
@@ -114,7 +114,7 @@ fn locator_for(invite: &Invite) -> Option<CoordinatorLocator> {
             let target = DialTarget { key: Key(*key.as_bytes()), address: address.to_string() };
             Some(CoordinatorLocator::new(target))
         }
-        Endpoint::Nearby(key) => Some(CoordinatorLocator::of(Key(*key.as_bytes()))), // on the LAN
+        LanEndpoint(key) => Some(CoordinatorLocator::of(Key(*key.as_bytes()))),
         Endpoint::Plain(_) => None,
     }
 }
@@ -123,9 +123,9 @@ fn locator_for(invite: &Invite) -> Option<CoordinatorLocator> {
 fn is_local(endpoint: &Endpoint) -> bool {
     match endpoint {
         Endpoint::Pinned { address, .. } => {
-            address.socket_addr().is_some_and(|at| Reach::of_link(at.ip()) <= Reach::Site)
+            address.socket_addr().is_some_and(|at| Reach::of_link(at.ip()) <= Reach::PRIVATE)
         }
-        Endpoint::Nearby(_) => true,
+        LanEndpoint(_) => true,
         Endpoint::Plain(_) => false,
     }
 }

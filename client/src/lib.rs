@@ -18,6 +18,7 @@ pub mod download;
 pub mod fetch;
 pub mod fetched;
 pub mod following;
+pub mod internal;
 pub mod interpreter;
 pub mod job_file;
 pub mod ledger;

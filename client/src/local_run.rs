@@ -154,6 +154,6 @@ pub fn load_unit(job: &JobFile, index: u32) -> Result<Unit, LocalRunError> {
         inputs: inputs.collect::<Result<_, LocalRunError>>()?,
         seed: job.manifest.unit_seed(&job.digest, spec.index),
         limits: guest::limits(job.manifest.draft()),
-        furniture: guest::environment(job.manifest.draft(), &spec), // env vars, output patterns
+        furniture: guest::environment(job.manifest.draft(), &spec),
     })
 }

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Mutex;
 
-use manyhands_core::account::rank::Rank;
 use manyhands_core::base::key::Key;
 use manyhands_core::host::Host;
+use manyhands_core::internal::AdminRole;
 use manyhands_core::store::Store as _;
 use manyhands_net::link;
 use manyhands_proto::identity::PublicKey;
@@ -37,23 +37,23 @@ impl Callers {
 
     /// The key's administrative role, if any. It is never cached, so a revocation takes effect at
     /// once.
-    pub(crate) async fn rank(&self, key: PublicKey) -> Result<Option<Rank>, Status> {
+    pub(crate) async fn admin_role(&self, key: PublicKey) -> Result<Option<AdminRole>, Status> {
         if key == self.operator {
-            return Ok(Some(Rank::Own)); // the owner role
+            return Ok(Some(AdminRole::OWNER));
         }
         let key = engine_key(key);
         let account = self.reader.read(move |store| store.account(&key)).await;
-        Ok(account?.and_then(|account| account.rank))
+        Ok(account?.and_then(|account| account.role()))
     }
 
     /// Returns the caller's key if it has at least this role.
     pub(crate) async fn require<T>(
         &self,
         request: &Request<T>,
-        rank: Rank,
+        rank: AdminRole,
     ) -> Result<PublicKey, Status> {
         let key = self.key(request)?;
-        if self.rank(key).await? >= Some(rank) {
+        if self.admin_role(key).await? >= Some(rank) {
             return Ok(key);
         }
         Err(Status::permission_denied(format!(

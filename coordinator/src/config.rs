@@ -11,9 +11,9 @@ use std::time::Duration;
 use std::{fs, io};
 
 use manyhands_core::base::address_block::AddressBlock;
-use manyhands_core::base::path::at_home;
 use manyhands_core::base::text::{decode, explained};
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::expand_home;
 use manyhands_core::job::retention::Retention;
 use manyhands_core::uploads::DailyBytes;
 use manyhands_net::balancer::LoadBalancers;
@@ -196,7 +196,7 @@ impl Config {
         let not_text = |error| read_error(io::Error::new(io::ErrorKind::InvalidData, error));
         let text = decode(fs::read(path).map_err(read_error)?).map_err(not_text)?;
         let config = Self::parse(&text, &path.display().to_string())?;
-        Ok(Self { data_dir: at_home(config.data_dir, std::env::home_dir()), ..config })
+        Ok(Self { data_dir: expand_home(config.data_dir, std::env::home_dir()), ..config })
     }
 
     /// Parses a configuration. `file` is its name in error messages.
@@ -243,12 +243,15 @@ impl Config {
     pub fn flaw(&self) -> Option<(&'static str, &'static str)> {
         let Self { suspension, blobs, limits, keep, uploads: UploadPolicy { daily, .. }, .. } =
             self;
-        let (second, minute) = (Duration::from_secs(1), Duration::from_secs(60));
-        let (too_short, zero) = ("must be 1 s or more", "must be greater than zero");
+        let second = Duration::from_secs(1);
+        let minute = Duration::from_secs(60);
+        let too_short = "must be 1 s or more";
+        let zero = "must be greater than zero";
         let site = self.site.as_ref().and_then(SiteConfig::conflict);
         let (site_key, site_reason) = site.unwrap_or_default();
         let is_exposed = self.plain && !self.listen.ip().is_loopback();
-        let (answers, budget) = (suspension.answers, self.peers.budget_percent);
+        let answers = suspension.answers;
+        let budget = self.peers.budget_percent;
         let is_max_valid = (suspension.rest..=YEAR).contains(&suspension.rest_max);
         let is_message_valid = (64 << 10..=64 << 20).contains(&limits.message_bytes_max);
         let is_retention_short = keep.span.is_some_and(|span| span < Span::minutes(1));

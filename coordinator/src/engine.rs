@@ -23,6 +23,7 @@ use manyhands_core::api::command::Command;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::id::JobId;
 use manyhands_core::engine::Engine;
+use manyhands_core::internal::ForecastCommand;
 use manyhands_core::store::StoreError;
 use manyhands_os::advice;
 use manyhands_store::{SqlStore, TransactionError};
@@ -104,7 +105,7 @@ impl EngineHandle {
 
     /// Waits until all earlier commands are durable, by sending a no-op: a forecast for no job.
     pub(crate) async fn ping(&self) -> Result<(), EngineError> {
-        self.call(Command::Foresee(JobId(0))).await.map(drop) // a read-only forecast
+        self.call(ForecastCommand(JobId(0))).await.map(drop)
     }
 }
 

@@ -29,6 +29,7 @@ mod clock;
 mod cluster;
 pub mod config;
 mod engine;
+pub mod internal;
 mod maintenance;
 mod metrics;
 mod serving;

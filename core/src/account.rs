@@ -5,10 +5,10 @@ pub mod invite;
 pub mod quota;
 pub mod rank;
 
-use crate::account::quota::{Quota, Reached};
-use crate::account::rank::Rank;
+use crate::account::quota::Quota;
 use crate::base::key::Key;
 use crate::base::time::Timestamp;
+use crate::internal::{AdminRole, ExceededQuota};
 
 /// A scientist who may submit jobs.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,7 +22,7 @@ pub struct Account {
     /// The quota that the operator granted.
     pub terms: Quota,
     /// The administrative role, if any.
-    pub rank: Option<Rank>,
+    pub rank: Option<AdminRole>,
     /// When the right to submit jobs was revoked.
     pub revoked_at: Option<Timestamp>,
 }
@@ -43,8 +43,8 @@ impl Account {
 
     /// The role that is needed to revoke this account. Only an owner may revoke an administrator.
     #[must_use]
-    pub fn revoked_by(&self) -> Rank {
-        if self.rank.is_some() { Rank::Own } else { Rank::Operate }
+    pub fn revoked_by(&self) -> AdminRole {
+        if self.role().is_some() { AdminRole::OWNER } else { AdminRole::OPERATOR }
     }
 
     /// Checks that a job of `needed` bytes fits the quota, given `open` jobs and `held` stored
@@ -52,12 +52,14 @@ impl Account {
     ///
     /// # Errors
     /// The job would exceed the quota.
-    pub fn may_submit(&self, open: u64, held: u64, needed: u64) -> Result<(), Reached> {
+    pub fn may_submit(&self, open: u64, held: u64, needed: u64) -> Result<(), ExceededQuota> {
         let name = || self.name.clone();
-        match (self.terms.jobs_max, self.terms.stored_bytes_max) {
-            (Some(max), _) if open >= max.into() => Err(Reached::Jobs { name: name(), open, max }),
+        match (self.quota().jobs_max, self.quota().stored_bytes_max) {
+            (Some(max), _) if open >= max.into() => {
+                Err(ExceededQuota::Jobs { name: name(), open, max })
+            }
             (_, Some(max)) if held.saturating_add(needed) > max => {
-                Err(Reached::Stored { name: name(), held, max, needed })
+                Err(ExceededQuota::Stored { name: name(), held, max, needed })
             }
             _ => Ok(()),
         }

@@ -30,10 +30,13 @@ use self::state::context::{Context, Decision};
 use self::state::effects::Effects;
 use crate::api::command::Command;
 use crate::api::effect::Effect;
-use crate::api::reply::{Reply, Roster};
+use crate::api::reply::Reply;
 use crate::api::settings::Settings;
 use crate::base::id::UnitId;
 use crate::base::time::Timestamp;
+use crate::internal::{
+    ConnectCommand, DisconnectCommand, ForecastCommand, HostList, HostListReply, SetQuotaCommand,
+};
 use crate::schedule::Schedule;
 use crate::schedule::estimate::Estimates;
 use crate::schedule::host_tracker::HostTracker;
@@ -194,17 +197,16 @@ fn decide(
         Command::Request(request) => {
             request::decide(request::load(store, &request, cx)?, request, cx)
         }
-        // `Come` means that the host connects.
-        Command::Come(presence) => {
+        ConnectCommand(presence) => {
             cx.tracker.connect(presence, cx.now);
-            Decision::reply_only(Reply::Noted) // `Noted`: plain acknowledgement
+            Decision::reply_only(Reply::ACK)
         }
-        Command::Go(host) => disconnect::decide(store.host(host)?, host, cx), // `Go`: disconnect
-        Command::Foresee(job) => forecast::decide(store, job, cx)?,           // requests a forecast
-        Command::Roster => {
+        DisconnectCommand(host) => disconnect::decide(store.host(host)?, host, cx),
+        ForecastCommand(job) => forecast::decide(store, job, cx)?,
+        Command::LIST_HOSTS => {
             let connected = cx.tracker.connected().collect();
             let absent = cx.tracker.absent().collect();
-            Decision::reply_only(Reply::Roster(Roster { connected, absent }))
+            Decision::reply_only(HostListReply(HostList { connected, absent }))
         }
         Command::Claim(claim) => claim::decide(claim::load(store, &claim, cx)?, &claim, cx),
         Command::Renew(renew) => renew::decide(renew::load(store, &renew)?, &renew, cx),
@@ -222,7 +224,7 @@ fn decide(
         Command::Forget(forget) => forget::decide(forget::load(store, forget)?, forget, cx),
         Command::SetCode(set) => code::decide(code::load(store, &set)?, &set, cx),
         Command::Merge(merge) => merge::decide(merge::load(store, &merge)?, &merge, cx),
-        Command::Allot(allot) => allot::decide(allot::load(store, &allot)?, &allot, cx),
+        SetQuotaCommand(allot) => allot::decide(allot::load(store, &allot)?, &allot, cx),
         Command::Appoint(appoint) => appoint::decide(store.account(&appoint.scientist)?, appoint),
         Command::Pause(is_paused) => pause::decide(store, is_paused, cx)?,
         Command::Revoke(revoke) => revoke::decide(revoke::load(store, &revoke)?, revoke, cx),

@@ -291,7 +291,7 @@ impl Host {
     /// Whether the host has completed probation in this epoch.
     #[must_use]
     pub fn is_trusted(&self, probation: u32) -> bool {
-        self.standing.compared >= probation
+        self.trust().compared >= probation
     }
 
     fn position(&self, replica: ReplicaId) -> Result<usize, usize> {

@@ -277,7 +277,7 @@ impl Job {
     #[must_use]
     pub fn order_at(&self) -> u32 {
         let started = counter::minus(self.units_total, self.counts.waiting);
-        counter::minus(started, self.begun_ahead)
+        counter::minus(started, self.started_ahead())
     }
 
     /// An upper bound on the indices of nearly all started units.
@@ -285,7 +285,7 @@ impl Job {
     pub fn begun_until(&self) -> u32 {
         match (self.order, self.order_at()) {
             _ if self.workflow.is_dependent => self.units_total,
-            (Order(None), in_order) if self.begun_ahead <= in_order => in_order,
+            (Order(None), in_order) if self.started_ahead() <= in_order => in_order,
             (Order(_), _) => self.units_total,
         }
     }

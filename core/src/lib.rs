@@ -23,6 +23,7 @@
 //! - [`peer`] and [`swarm`]: peer discovery, and blob exchange between hosts.
 //! - [`worker`]: the decisions of a worker.
 //! - [`uploads`]: upload budgets for untrusted hosts.
+//! - [`internal`]: names for our own crates, which are not stable.
 //!
 //! ```
 //! use manyhands_core::api::command::{Command, Request};
@@ -65,6 +66,7 @@ mod compat;
 pub mod credit;
 pub mod engine;
 pub mod host;
+pub mod internal;
 pub mod job;
 pub mod peer;
 pub mod query;

@@ -3,7 +3,6 @@
 use crate::account::invite::Invite;
 use crate::api::audit_log::AuditLogEntry;
 use crate::api::refusal::Refusal;
-use crate::api::reply::Roster;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, JobId, UnitId};
 use crate::base::key::Key;
@@ -11,6 +10,7 @@ use crate::base::limits::PAGE_MAX;
 use crate::base::time::Timestamp;
 use crate::credit::ledger::LedgerRow;
 use crate::host::Host;
+use crate::internal::{AuditLogAnswer, AuditLogQuery, DataExportAnswer, DataExportQuery, HostList};
 use crate::job::Job;
 use crate::store::{Store, StoreError};
 use crate::trust::statement::Equivocation;
@@ -201,9 +201,9 @@ pub fn ask(store: &dyn Store, query: &Query, now: Timestamp) -> Result<Answer, S
             let host = store.host(*id)?.map(Box::new);
             host.map_or(Answer::Refused(Refusal::UnknownHost(*id)), Answer::Host)
         }
-        Query::Kept(key) => {
+        DataExportQuery(key) => {
             let data = export::read(store, key)?.map(Box::new);
-            data.map_or(Answer::Refused(Refusal::NeverEnrolled(*key)), Answer::Kept)
+            data.map_or(Answer::Refused(Refusal::NeverEnrolled(*key)), DataExportAnswer)
         }
         Query::Hosts { after, limit } => Answer::Hosts(store.hosts(*after, *limit)?),
         Query::Scientists { after, limit } => {
@@ -211,7 +211,7 @@ pub fn ask(store: &dyn Store, query: &Query, now: Timestamp) -> Result<Answer, S
         }
         Query::Invites { after, limit } => Answer::Invites(store.invites(after.as_ref(), *limit)?),
         // "Acts" are audit log entries.
-        Query::Acts { before, limit } => Answer::Acts(store.acts(*before, *limit)?),
+        AuditLogQuery { before, limit } => AuditLogAnswer(store.audit_log(*before, *limit)?),
         Query::Ledger { skip, limit } => Answer::Ledger(store.ledger(*skip, *limit)?),
         Query::Evidence(id) => match store.host(*id)? {
             Some(_) => Answer::Evidence(store.evidence(*id)?.map(Box::new)),
@@ -226,7 +226,7 @@ pub fn ask(store: &dyn Store, query: &Query, now: Timestamp) -> Result<Answer, S
 pub fn explain(
     store: &dyn Store,
     subject: Subject,
-    roster: Option<&Roster>,
+    roster: Option<&HostList>,
     now: Timestamp,
 ) -> Result<Answer, StoreError> {
     Ok(why::explain(store, subject, roster, now)?.map_or_else(Answer::Refused, Answer::Why))
@@ -264,17 +264,18 @@ fn check_page_limit(query: &Query) -> Option<Refusal> {
         | Query::Hosts { limit, .. }
         | Query::Scientists { limit, .. }
         | Query::Invites { limit, .. }
-        | Query::Acts { limit, .. }
+        | AuditLogQuery { limit, .. }
         | Query::Ledger { limit, .. } => *limit,
         Query::Job(_)
         | Query::Unit(_)
         | Query::Receipt(_)
         | Query::Host(_)
-        | Query::Kept(_)
+        | DataExportQuery(_)
         | Query::Evidence(_)
         | Query::Why(_) => return None,
     };
-    let (value, max) = (limit as u64, PAGE_MAX as u64);
+    let value = limit as u64;
+    let max = PAGE_MAX as u64;
     let is_in_range = (1..=PAGE_MAX).contains(&limit);
     (!is_in_range).then_some(Refusal::OutOfBounds { field: "limit", value, min: 1, max })
 }

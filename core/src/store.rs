@@ -181,7 +181,7 @@ pub trait Store {
     /// Returns the earliest `ready_at` that is later than `after`.
     fn next_ready_at(&self, after: Timestamp) -> Result<Option<Timestamp>, StoreError>;
 
-    /// Lists the units that this host is assigned to audit (their [`turn`](WorkUnit::turn)).
+    /// Lists the units that this host is assigned to audit.
     fn units_of_turn(&self, host: HostId, limit: usize) -> Result<Vec<WorkUnit>, StoreError>;
     /// Counts the units that this host is assigned to audit, up to `limit`.
     fn turns_of(&self, host: HostId, limit: usize) -> Result<usize, StoreError>;
@@ -190,7 +190,7 @@ pub trait Store {
     /// Returns the earliest [`draw_at`](crate::unit::AuditAssignment::draw_at) of all units.
     fn next_draw_at(&self) -> Result<Option<Timestamp>, StoreError>;
 
-    /// Lists the units that a host has ever [voted for](Write::Vouch).
+    /// Lists the units that a host has ever [voted for](crate::internal::RecordVote).
     fn units_vouched(
         &self,
         host: HostId,

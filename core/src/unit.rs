@@ -21,10 +21,10 @@ use crate::base::digest::Digest;
 use crate::base::id::{HostId, ReplicaId, UnitId};
 use crate::base::limits::{QUESTIONS_FROM, REPLICAS_MAX};
 use crate::base::time::Timestamp;
+use crate::internal::CheckKind;
 use crate::job::machine_limit::MachineLimit;
 use crate::job::policy::Policy;
 use crate::job::raised_limits::RaisedLimits;
-use crate::trust::job_stats::Test;
 use crate::unit::party::Party;
 use crate::unit::replica::{Failure, Replica, ReplicaState, Verdict};
 
@@ -50,7 +50,7 @@ pub struct WorkUnit {
     /// The audit assignment, if the next replica is reserved for a randomly drawn host.
     pub turn: Option<AuditAssignment>,
     /// The kind of check that the result gets, in a job with a [confidence](Policy::confidence).
-    pub test: Test,
+    pub test: CheckKind,
     /// All replicas, indexed by number. They are in lease order, except where a number was reused.
     pub replicas: Vec<Replica>,
     /// How often the result was withdrawn because it depended on a suspended host.
@@ -181,7 +181,7 @@ impl WorkUnit {
             state: UnitState::Open,
             ready_at: None,
             turn: None,
-            test: Test::None,
+            test: CheckKind::None,
             replicas: Vec::new(),
             reopened: 0,
             first: 0,
@@ -240,7 +240,7 @@ impl WorkUnit {
 
     /// The current replicas that have a vote, or will have one when they report.
     pub fn voters(&self) -> impl Iterator<Item = &Replica> {
-        self.current().iter().filter(|replica| replica.is_voice) // `is_voice`: counts as a vote
+        self.current().iter().filter(|replica| replica.has_vote())
     }
 
     /// The host to which the accepted result is attributed: the first valid voter.
@@ -275,9 +275,8 @@ impl WorkUnit {
         let oldest = |filter: &dyn Fn(&Replica) -> bool, retained| {
             let disposable = || {
                 self.attempts().filter(|it| {
-                    // `sealed` is the commitment hash of a self-assigned replica.
                     let is_plain =
-                        it.failure.is_none() && it.sealed.is_none() && it.lineage.is_empty();
+                        it.failure.is_none() && it.commitment().is_none() && it.lineage.is_empty();
                     filter(it) && it.is_lost() && is_plain && self.continuation(it.number).is_none()
                 })
             };

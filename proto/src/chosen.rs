@@ -52,7 +52,7 @@ pub fn sign(identity: &Identity, commitment: Commitment) -> SignedCommitment {
 pub fn message(manifest: &Digest, commitments: &[SignedCommitment]) -> v1::ChosenUnits {
     let encoded = commitments.iter().take(CHOSEN_MAX).map(|signed| v1::Commitment {
         unit: signed.commitment.unit,
-        sealed: signed.commitment.sealed.0.to_vec().into(), // the hash of result and salt
+        sealed: signed.commitment.result_hash().0.to_vec().into(),
         signature: signed.signature.0.to_vec().into(),
     });
     v1::ChosenUnits { manifest: manifest.0.to_vec().into(), commitments: encoded.collect() }
@@ -95,7 +95,8 @@ mod tests {
     }
 
     fn signed(unit: u32) -> SignedCommitment {
-        let (manifest, answer) = (Digest([7; 32]), Digest([unit.to_le_bytes()[0]; 32]));
+        let manifest = Digest([7; 32]);
+        let answer = Digest([unit.to_le_bytes()[0]; 32]);
         let host = Key(*identity(1).public_key().as_bytes());
         let class = Class::Outputs { answer, work: 5 };
         sign(&identity(1), Commitment::new(manifest, unit, host, class, &[9; 32]))

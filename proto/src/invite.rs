@@ -14,6 +14,8 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::str::FromStr;
 
+use manyhands_identity::internal::LanEndpoint;
+
 use crate::identity::endpoint::{Address, AddressError, Endpoint, LoopbackAddr, NotLoopback};
 use crate::identity::{KeyError, PublicKey};
 
@@ -45,7 +47,7 @@ impl Invite {
     /// Creates an invite to the coordinator with `key`, which is discovered on the local network.
     #[must_use]
     pub fn nearby(key: PublicKey, token: Option<Token>) -> Self {
-        Self { endpoint: Endpoint::Nearby(key), token } // found on the local network
+        Self { endpoint: LanEndpoint(key), token }
     }
 
     /// Creates an invite to a plain-text coordinator on this machine.
@@ -213,7 +215,7 @@ impl fmt::Display for Invite {
         match &self.endpoint {
             Endpoint::Plain(addr) => return write!(f, "{PLAIN_SCHEME}{addr}/"),
             Endpoint::Pinned { address, key } => write!(f, "{SCHEME}{address}/#{key}")?,
-            Endpoint::Nearby(key) => write!(f, "{LAN_PREFIX}{key}")?,
+            LanEndpoint(key) => write!(f, "{LAN_PREFIX}{key}")?,
         }
         self.token.iter().try_for_each(|token| write!(f, ".{}", token.as_str()))
     }

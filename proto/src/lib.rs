@@ -36,6 +36,7 @@ mod codec;
 mod compat;
 pub mod convert;
 pub mod document;
+pub mod internal;
 pub mod invite;
 pub mod peer;
 pub mod private;

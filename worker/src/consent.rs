@@ -20,6 +20,7 @@ use serde::{Deserialize, Serialize};
 pub use {ConsentMethod as How, ConsentState as Standing};
 
 use crate::data_folder::{self, DataFolder, DataFolderError};
+use crate::internal::CorruptConsentFile;
 
 /// The file's name in the data folder.
 const FILE: &str = "consent.jsonl";
@@ -133,9 +134,8 @@ impl Consents {
             Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
             Err(source) => return Err(ConsentError::Io { path, source }),
         };
-        // `Spoilt`: the consent file is corrupt.
         let records =
-            parse(&text).map_err(|(line, reason)| ConsentError::Spoilt { path, line, reason })?;
+            parse(&text).map_err(|(line, reason)| CorruptConsentFile { path, line, reason })?;
         Ok(Self { root: root.to_owned(), records })
     }
 

@@ -104,7 +104,7 @@ async fn check_slot(slots: SlotProgram, priority: Priority) -> Vec<Finding> {
     findings.extend(slot.isolation().iter().map(|layer| Finding {
         // "wall" means isolation layer. Scripts match this prefix in the JSON output.
         name: format!("wall: {}", layer.name),
-        is_well: layer.stands, // passes if the layer is active
+        is_well: layer.is_active(),
         detail: layer.detail.clone(),
     }));
     findings.push(system::check_priority(slot.process_id(), priority));

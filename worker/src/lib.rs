@@ -22,6 +22,7 @@ pub mod control;
 mod data_folder;
 pub mod doctor;
 mod error;
+pub mod internal;
 mod introduction;
 pub mod isolation;
 mod link;

@@ -47,8 +47,7 @@ pub(crate) async fn run(mut dialer: Dialer, events: mpsc::Sender<LinkEvent>) {
             search_schedule = SearchSchedule::default();
         }
         let may_have_moved = error.suggests_move();
-        // `pushback` is the retry delay that the coordinator requested.
-        let delay = match error.pushback() {
+        let delay = match error.retry_delay() {
             Some(pushback) => Span(pushback.0.clamp(PUSHBACK_MIN.0, PUSHBACK_MAX.0)),
             None => retry.failed(&mut rng),
         };

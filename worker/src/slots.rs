@@ -4,8 +4,8 @@
 //! crash takes down only that slot. The process is reused between replicas and keeps their modules
 //! compiled, so a short replica costs little more than one round trip.
 //!
-//! The worker sends a slot *orders* (`v1::Order`), and the slot replies with *notes* (`v1::Note`).
-//! [`Slot`] and [`Run`] are the worker's side of this protocol, and [`slot_main`] is the slot's.
+//! The worker sends a slot requests, and the slot sends replies. [`Slot`] and [`Run`] are
+//! the worker's side of this protocol, and [`slot_main`] is the slot's.
 
 #[cfg(target_os = "linux")]
 mod autogroup;

@@ -155,7 +155,7 @@ async fn inspect_slot(command: &SlotCommand) -> Result<(String, Vec<String>), Sl
     slot.warm_up().await?;
     let mut missing = Vec::new();
     // Warn about each isolation layer that is not active.
-    for layer in slot.isolation().iter().filter(|layer| !layer.stands) {
+    for layer in slot.isolation().iter().filter(|layer| !layer.is_active()) {
         tracing::warn!(layer = %layer.name, "{}", layer.detail);
         missing.push(layer.name.clone());
     }

@@ -157,7 +157,8 @@ impl StateFiles {
     }
 
     fn replace(&self, name: &str, text: &str) {
-        let (path, new) = (self.folder.join(name), self.folder.join(format!("{name}.new")));
+        let path = self.folder.join(name);
+        let new = self.folder.join(format!("{name}.new"));
         if let Err(error) = fs::write(&new, text).and_then(|()| fs::rename(&new, &path)) {
             tracing::warn!(%error, path = %path.display(), "cannot save worker state to disk");
         }
@@ -189,7 +190,9 @@ fn parse_usage(text: &str) -> Option<Spent> {
     let mut fields = text.split_whitespace();
     let day = parse_day(fields.next()?)?;
     let mut number = || fields.next()?.parse().ok();
-    let (lasted, moved_bytes, written_bytes) = (Span(number()?), number()?, number()?);
+    let lasted = Span(number()?);
+    let moved_bytes = number()?;
+    let written_bytes = number()?;
     Some(Spent { day, lasted, moved_bytes, written_bytes })
 }
 
@@ -227,7 +230,6 @@ fn parse_tally(text: &str) -> Tally {
             CORES => day_tally.add_core_time(span),
             ENERGY => day_tally.add_cost(Energy(span.0), 0),
             TRANSFERRED => day_tally.add_cost(Energy(0), span.0),
-            // `given_bytes` were sent to peers, and `taken_bytes` were received.
             SENT => day_tally.add_exchanged(Exchanged { given_bytes: span.0, taken_bytes: 0 }),
             RECEIVED => day_tally.add_exchanged(Exchanged { given_bytes: 0, taken_bytes: span.0 }),
             DONATED => day_tally.add(Use::Donated, span),
@@ -244,7 +246,9 @@ fn parse_tally(text: &str) -> Tally {
 /// The code is the rest of the line, because rule names may contain spaces.
 fn parse_line(line: &str) -> Option<(Day, Span, &str)> {
     let mut parts = line.splitn(3, ' ');
-    let (date, ms, code) = (parts.next()?, parts.next()?, parts.next()?);
+    let date = parts.next()?;
+    let ms = parts.next()?;
+    let code = parts.next()?;
     Some((parse_day(date)?, Span(ms.parse().ok()?), code))
 }
 

@@ -5,6 +5,7 @@ use manyhands::quantity;
 use manyhands_console::clock;
 use manyhands_console::failure::Failure;
 use manyhands_core::base::time::Span;
+use manyhands_net::internal::LanEndpoint;
 use manyhands_net::link::Endpoint;
 use manyhands_proto::invite::Invite as InviteUrl;
 use manyhands_proto::v1;
@@ -96,7 +97,7 @@ impl Invite {
 /// Whether the invite works only on this machine.
 fn is_local(invite: &InviteUrl) -> bool {
     match invite.endpoint() {
-        Endpoint::Plain(_) | Endpoint::Nearby(_) => true, // `Nearby`: found on the LAN
+        Endpoint::Plain(_) | LanEndpoint(_) => true,
         Endpoint::Pinned { address, .. } => {
             address.socket_addr().is_some_and(|addr| addr.ip().is_loopback())
         }

@@ -6,6 +6,7 @@ use manyhands_console::failure::Failure;
 use manyhands_console::listing::{AuditLogRow, short_key};
 use manyhands_console::terminal::plain;
 use manyhands_core::base::time::Timestamp;
+use manyhands_proto::internal::WireAuditLogEntry;
 use manyhands_proto::v1;
 
 use crate::context::Context;
@@ -31,8 +32,7 @@ impl Log {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let session = self.grid.session(context).await?;
         let limit = usize::try_from(self.last).unwrap_or(usize::MAX);
-        // An `Act` is one entry of the audit log.
-        let mut entries: Vec<v1::Act> = Vec::new();
+        let mut entries: Vec<WireAuditLogEntry> = Vec::new();
         while entries.len() < limit {
             let before = entries.last().map_or(0, |entry| entry.number);
             let page = session.admin().acts(v1::ActsRequest { before, limit: PAGE_SIZE }).await?;
@@ -55,7 +55,7 @@ impl Log {
     }
 }
 
-fn row(entry: &v1::Act, now: Timestamp) -> Vec<String> {
+fn row(entry: &WireAuditLogEntry, now: Timestamp) -> Vec<String> {
     let age = format!("{} ago", now.since(Timestamp(entry.at_ms)));
     vec![age, person(entry.by.as_ref()), plain(&entry.what), person(entry.scientist.as_ref())]
 }

@@ -95,7 +95,7 @@ fn print_hosts(context: &Context, receipt: &Receipt) -> Result<(), Failure> {
             plain(&host.nickname),
             host.volunteer.to_string(),
             plain(&host.isa),
-            host.standing.clone(), // "active" or "suspended"
+            host.state().to_owned(), // "active" or "suspended"
             host.valid.to_string(),
             host.invalid.to_string(),
         ]
@@ -103,7 +103,8 @@ fn print_hosts(context: &Context, receipt: &Receipt) -> Result<(), Failure> {
     let rows: Vec<Vec<String>> = hosts.iter().map(row).collect();
     let headers = ["HOST", "NAME", "VOLUNTEER", "ISA", "STATE", "VALID", "INVALID"];
     context.terminal.table(&headers, &rows)?;
-    let (count, total) = (hosts.len() as u64, receipt.hosts_total);
+    let count = hosts.len() as u64;
+    let total = receipt.hosts_total;
     if count < total {
         context.terminal.note(&format!("showing {count} of {total} hosts; use --json for more"));
     }

@@ -45,7 +45,6 @@ impl Retry {
         let raised = (!raised.is_empty()).then(|| raised.into());
         let request = v1::RetryRequest { job, raised, is_stage_only: false };
         let reply = session.jobs().retry(request).await?.into_inner();
-        // `raised` holds the higher limits for the retried units.
         if reply.units > 0 && reply.raised != raised {
             let message =
                 "the coordinator is too old to raise limits; retrying with the original limits";

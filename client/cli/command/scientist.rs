@@ -7,6 +7,7 @@ use manyhands_console::failure::Failure;
 use manyhands_console::listing::{SHORT_KEY_CHARS, key_text};
 use manyhands_console::terminal::{Style, plain};
 use manyhands_proto::identity::PublicKey;
+use manyhands_proto::internal::WireAdminRole;
 use manyhands_proto::v1;
 
 use super::scientists::{list, role, usage};
@@ -59,12 +60,12 @@ enum Role {
     None,
 }
 
-impl From<Role> for v1::Rank {
+impl From<Role> for WireAdminRole {
     fn from(role: Role) -> Self {
         match role {
-            Role::Look => Self::Look, // read-only administrator
-            Role::Operate => Self::Operate,
-            Role::Own => Self::Own, // project owner
+            Role::Look => Self::VIEWER,
+            Role::Operate => Self::OPERATOR,
+            Role::Own => Self::OWNER,
             Role::None => Self::Unspecified,
         }
     }
@@ -83,14 +84,13 @@ impl Scientist {
         };
         let no_change = v1::AllotRequest { key: scientist.key.clone(), ..Default::default() };
         if let Some(role) = self.role {
-            let rank = v1::Rank::from(role);
+            let rank = WireAdminRole::from(role);
             let request = v1::AppointRequest { key: scientist.key.clone(), rank: rank.into() };
             session.admin().appoint(request).await?;
             scientist.set_rank(rank);
         }
         if request != no_change {
-            // `terms` is the scientist's quota.
-            scientist.terms = Some(session.admin().allot(request).await?.into_inner());
+            scientist.set_quota(session.admin().allot(request).await?.into_inner());
         }
         let [share, jobs, units, stored] = usage(&scientist);
         let fields = [

@@ -61,14 +61,14 @@ fn row(scientist: &v1::Scientist) -> Vec<String> {
 
 /// The `ROLE` column: an administrative role, `scientist` or `revoked`.
 pub(super) fn role(scientist: &v1::Scientist) -> String {
-    let role = listing::admin_role(scientist.rank()).unwrap_or("scientist");
+    let role = listing::admin_role(scientist.admin_role()).unwrap_or("scientist");
     let role = if scientist.revoked_at_ms.is_some() { "revoked" } else { role };
     role.to_owned()
 }
 
 /// Formats the share, open jobs, active units and stored bytes, each with its quota if any.
 pub(crate) fn usage(scientist: &v1::Scientist) -> [String; 4] {
-    let quota = scientist.terms.unwrap_or_default();
+    let quota = scientist.quota();
     let with_quota = |used: String, max: Option<String>| match max {
         Some(max) => format!("{used} of {max}"),
         None => used,

@@ -184,8 +184,9 @@ pub(super) async fn read_workflow(
     secret: Option<JobSecret>,
 ) -> Result<Loaded, Failure> {
     let file = WorkflowFile::read(&path).map_err(Failure::bad_input)?;
-    let (mut options, mut sources, numbers) =
-        (Options::default(), BTreeMap::new(), file.jobs_read());
+    let mut options = Options::default();
+    let mut sources = BTreeMap::new();
+    let numbers = file.jobs_read();
     if !numbers.is_empty() {
         let (session, _) = context.session().await?;
         (options.sources, sources) = match secret {
@@ -195,15 +196,15 @@ pub(super) async fn read_workflow(
         .map_err(failure::fetch)?;
     }
     options.optional = file.optional_outputs();
-    let (secret, public) = (secret.unwrap_or(JobSecret([0; 32])), file.public().cloned());
+    let secret = secret.unwrap_or(JobSecret([0; 32]));
+    let public = file.public().cloned();
     let describe =
         move || file.describe(secret, &FileCache::new(None), &sources).map(|it| (it, sources));
     let result = tokio::task::spawn_blocking(describe).await;
     let (workflow, sources) = result
         .map_err(|error| Failure::failed(format!("reading the job file failed: {error}")))?
         .map_err(Failure::bad_input)?;
-    // `doubts` are warnings about likely mistakes in the job file.
-    for warning in workflow.stages.iter().flat_map(|stage| &stage.job.doubts) {
+    for warning in workflow.stages.iter().flat_map(|stage| stage.job.warnings()) {
         context.terminal.note(&plain(warning));
     }
     Ok(Loaded { workflow, sources, options, public })

@@ -9,6 +9,7 @@ use manyhands_core::job::manifest::Manifest;
 use manyhands_proto::convert::encode_manifest;
 
 use super::FetchError;
+use crate::internal::FolderInUse;
 
 /// Contains the job's manifest digest. Folders written by earlier releases have no marker.
 pub(super) const JOB_FILE: &str = ".manyhands-job";
@@ -21,7 +22,8 @@ const BYTES_MAX: u64 = 1_024;
 
 /// The text of a marker, if the folder has it.
 pub(super) fn read(dir: &Path, name: &str) -> Result<Option<String>, FetchError> {
-    let (path, mut text) = (dir.join(name), String::new());
+    let path = dir.join(name);
+    let mut text = String::new();
     match File::open(&path).and_then(|file| file.take(BYTES_MAX).read_to_string(&mut text)) {
         Ok(_) => Ok(Some(text.trim().to_owned())),
         Err(error) if matches!(error.kind(), NotFound | NotADirectory) => Ok(None),
@@ -41,8 +43,7 @@ pub(super) fn claim(dir: &Path, manifest: &Manifest) -> Result<(), FetchError> {
     let digest = encode_manifest(manifest)?.1.to_string();
     match read(dir, JOB_FILE)? {
         Some(marker) if marker == digest => Ok(()),
-        // `Taken`: the folder contains the outputs of another job.
-        Some(_) => Err(FetchError::Taken(dir.to_owned())),
+        Some(_) => Err(FolderInUse(dir.to_owned())),
         None => write(dir, JOB_FILE, &digest),
     }
 }

@@ -13,6 +13,7 @@ use manyhands_os::disk;
 use super::marker::{self, JOB_FILE, WORKFLOW_FILE};
 use super::outcome::FetchError;
 use crate::fetched;
+use crate::internal::FolderInUse;
 use crate::overwrite::unused_backup;
 
 /// Holds the new stages until all have arrived.
@@ -41,7 +42,8 @@ impl Destination {
     pub(super) fn link_known(&mut self, digest: Digest, bytes: u64, path: &str) {
         let is_intact =
             |old: &PathBuf| !old.is_symlink() && fetched::verify_file(old, digest, bytes).is_ok();
-        let (old, new) = (self.known.get_mut(&digest).and_then(Vec::pop), self.dir.join(path));
+        let old = self.known.get_mut(&digest).and_then(Vec::pop);
+        let new = self.dir.join(path);
         if let Some((old, folder)) = old.filter(is_intact).zip(new.parent()) {
             drop(fs::create_dir_all(folder).and_then(|()| fs::hard_link(old, &new)));
         }
@@ -71,10 +73,12 @@ impl WorkflowFolder {
         name: &str,
         stages: &BTreeMap<String, Digest>,
     ) -> Result<Self, FetchError> {
-        let (mut outdated, mut current) = (Vec::new(), Vec::new());
+        let mut outdated = Vec::new();
+        let mut current = Vec::new();
         let entries = fs::read_dir(dir).into_iter().flatten().flatten();
         for folder in entries.filter_map(|entry| entry.file_name().into_string().ok()) {
-            let (path, wanted) = (dir.join(&folder), stages.get(&folder).map(ToString::to_string));
+            let path = dir.join(&folder);
+            let wanted = stages.get(&folder).map(ToString::to_string);
             let is_ours =
                 marker::read(&path, WORKFLOW_FILE).ok().flatten().as_deref() == Some(name.trim());
             if folder.starts_with('.') || !is_ours && wanted.is_none() {
@@ -83,7 +87,7 @@ impl WorkflowFolder {
             match marker::read(&path, JOB_FILE)? {
                 marker if marker.is_none() || marker == wanted => current.push(folder),
                 _ if is_ours => outdated.push(folder),
-                _ => return Err(FetchError::Taken(path)),
+                _ => return Err(FolderInUse(path)),
             }
         }
         let is_update = !outdated.is_empty() || dir.join(STAGING).is_dir();
@@ -135,7 +139,8 @@ impl WorkflowFolder {
     /// # Errors
     /// If a folder cannot be moved. Fetching again completes the update.
     pub fn commit(self) -> Result<Option<PathBuf>, FetchError> {
-        let (dir, staging) = (&self.dir, self.dir.join(STAGING));
+        let dir = &self.dir;
+        let staging = self.dir.join(STAGING);
         let commit = || -> io::Result<_> {
             let backup = (!self.outdated.is_empty())
                 .then(|| unused_backup(&dir.join("previous")))

@@ -22,7 +22,7 @@ struct StoredReport {
     has_steps: bool,
     warms: bool, // has a warm-up phase
     profile_min: u32,
-    given_bytes: usize, // size before preparation
+    given_bytes: usize,
     functions: u32,
     imports: Vec<String>,
     memory_bytes_min: u64,
@@ -150,7 +150,8 @@ mod tests {
     fn only_large_programs_are_cached() {
         let folder = tempfile::tempdir().unwrap();
         let entry_for = |module: &[u8]| CacheEntry::in_folder(folder.path(), module);
-        let (large, small) = (program(CACHED_BYTES_MIN, 'a'), program(10, 'a'));
+        let large = program(CACHED_BYTES_MIN, 'a');
+        let small = program(10, 'a');
         let report = prepare(&small).unwrap().report;
         let entry = entry_for(&large).unwrap();
         assert!(entry.get().is_none());

@@ -38,7 +38,8 @@ pub(super) fn resolve_job(
     raw: &RawJob,
     upstream: &Upstream<'_>,
 ) -> Result<(JobFile, Option<Bytes>), JobFileError> {
-    let (source, secret) = (context.source, raw.private.then_some(context.secret));
+    let source = context.source;
+    let secret = raw.private.then_some(context.secret);
     let mut files = Files::new(source, secret, context.scope, context.cache);
     let stdin = raw.stdin.as_ref();
     let mut warnings = Vec::new();
@@ -121,13 +122,16 @@ fn choose_profile(
         || profile::has_table_files(draft)
         || profile::has_pipeline_placeholders(draft);
     match raw.profile.as_ref().map(|profile| *profile.get_ref()) {
-        // Upgrading is safe: to a program, all profiles from `FURNISHED` on (the one that adds a
-        // working folder) are identical.
-        None | Some(profile::FURNISHED..=profile::DEPENDENT) if is_pipeline => profile::PIPELINE,
-        None | Some(profile::FURNISHED | profile::SEEDED) if is_dependent => profile::DEPENDENT,
+        // Upgrading is safe: to a program, all profiles from `WORKING_FOLDER` on are identical.
+        None | Some(profile::WORKING_FOLDER..=profile::DEPENDENT) if is_pipeline => {
+            profile::PIPELINE
+        }
+        None | Some(profile::WORKING_FOLDER | profile::SEEDED) if is_dependent => {
+            profile::DEPENDENT
+        }
         Some(explicit) => explicit,
         None if raw.seed.is_some() => profile::SEEDED,
-        None if needs_newer_profile => profile::FURNISHED,
+        None if needs_newer_profile => profile::WORKING_FOLDER,
         None => profile::FIRST,
     }
 }

@@ -14,6 +14,7 @@ use tempfile::NamedTempFile;
 use thiserror::Error;
 use tonic::Status;
 
+use crate::internal::ExportTargetInUse;
 use crate::overwrite::{is_contained, rename_to_backup};
 use crate::session::Session;
 
@@ -76,7 +77,7 @@ pub enum ExportError {
 pub async fn export(session: &Session, path: &Path) -> Result<Signed<Head>, ExportError> {
     let io = |error| ExportError::Io { path: path.to_owned(), error };
     if !is_replaceable(path).map_err(io)? {
-        return Err(ExportError::Taken(path.to_owned())); // not an earlier export
+        return Err(ExportTargetInUse(path.to_owned()));
     }
     let reply = session.ledger().head(v1::LedgerHeadRequest {}).await?.into_inner();
     let head = match read_line(&reply.document).map_err(ExportError::Head)? {

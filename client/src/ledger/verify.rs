@@ -155,8 +155,7 @@ mod tests {
             amount: MicroCredits(7),
             at: Timestamp(1),
         };
-        // `TakeBack` revokes a grant.
-        let entries = [entry(Kind::Grant, 1), entry(Kind::Grant, 2), entry(Kind::TakeBack, 1)];
+        let entries = [entry(Kind::Grant, 1), entry(Kind::Grant, 2), entry(Kind::REVOCATION, 1)];
         let rows = entries.map(|entry| row_line(&head.append(entry)).unwrap());
         let last = head_line(&Identity::from_seed(&[1; 32]), head).unwrap();
         rows.into_iter().chain([last]).map(|line| String::from_utf8(line).unwrap()).collect()

@@ -9,8 +9,8 @@ use manyhands_core::base::key::Signature;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
 use manyhands_core::credit::ledger::{Entry, Head, Kind};
+use manyhands_core::internal::{CheckKind, RecordVote};
 use manyhands_core::store::{Store as _, Write};
-use manyhands_core::trust::job_stats::Test;
 use manyhands_core::trust::statement::{Path, Proof};
 use manyhands_core::unit::replica::{Output, Replica, ReplicaState, Usage, Verdict, answer};
 use manyhands_core::unit::{UnitState, WorkUnit};
@@ -69,8 +69,8 @@ pub(crate) fn unit(index: u32, step: u32) -> WorkUnit {
         reused_from: None,
         state,
         ready_at: (step == 0).then_some(NOW),
-        turn: None, // no audit assignment
-        test: Test::None,
+        turn: None,
+        test: CheckKind::None,
         replicas: (0..replicas).map(|n| replica(index, n, n < reported)).collect(),
         reopened: 0,
         first: 0,
@@ -89,7 +89,8 @@ fn replica(index: u32, number: u16, is_reported: bool) -> Replica {
         ..Default::default()
     };
     let state = if is_reported {
-        let (answer, verdict) = (answer(&outputs), Verdict::Valid);
+        let answer = answer(&outputs);
+        let verdict = Verdict::Valid;
         ReplicaState::Success { outputs, answer, usage, verdict }
     } else {
         ReplicaState::Leased
@@ -100,8 +101,8 @@ fn replica(index: u32, number: u16, is_reported: bool) -> Replica {
         host,
         volunteer,
         block: None,
-        life: 0,             // the host's trust epoch
-        is_voice: true,      // counts as a vote
+        life: 0,
+        is_voice: true,
         is_overtaken: false, // the unit still waits for it
         chain: number,
         lineage: Vec::new(), // resumes no other host's checkpoint
@@ -109,7 +110,7 @@ fn replica(index: u32, number: u16, is_reported: bool) -> Replica {
         leased_at: NOW,
         resumed_from: None,
         checkpoint: None,
-        sealed: None, // no commitment: not self-assigned
+        sealed: None,
         is_paid: is_reported,
         signed: is_reported.then(|| Box::new(proof())),
         state,
@@ -123,12 +124,13 @@ fn proof() -> Proof {
 }
 
 fn vouch(index: u32, number: u16) -> Write {
-    Write::Vouch { host: host_ids(number).0, unit: id(index) } // records the host's vote
+    RecordVote { host: host_ids(number).0, unit: id(index) }
 }
 
 fn grant(index: u32, number: u16) -> Entry {
     let (host, volunteer) = host_ids(number);
-    let (replica, amount) = (id(index).replica(number), MicroCredits(5));
+    let replica = id(index).replica(number);
+    let amount = MicroCredits(5);
     Entry { kind: Kind::Grant, replica, host, volunteer, amount, at: NOW }
 }
 

@@ -10,8 +10,9 @@ use manyhands_coordinator::store::sqlite::SqliteStore;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::VolunteerId;
 use manyhands_core::base::key::Key;
+use manyhands_core::host::Host;
 use manyhands_core::host::volunteer::Volunteer;
-use manyhands_core::host::{Host, Standing};
+use manyhands_core::internal::TrustRecord;
 use manyhands_core::job::requirement::BROWSER_OS;
 use manyhands_core::store::conformance::rows;
 use manyhands_core::store::{Store as _, Write};
@@ -52,7 +53,8 @@ impl SampledGrid {
         (1..=departed).for_each(|id| store.apply(departed_host(id)).unwrap());
         store.commit().unwrap();
         drop(store);
-        let (grid, mut hosts) = (Grid::start(dir).await, Vec::new());
+        let grid = Grid::start(dir).await;
+        let mut hosts = Vec::new();
         for number in 0..2 {
             hosts.push(Stream::attach(number, grid.channel().await).await);
         }
@@ -73,14 +75,15 @@ impl SampledGrid {
 }
 
 fn departed_host(id: u64) -> Vec<Write> {
-    let (volunteer, mut host) = (VolunteerId(id), rows::host(id, &[]));
+    let volunteer = VolunteerId(id);
+    let mut host = rows::host(id, &[]);
     if id.is_multiple_of(2) {
         BROWSER_OS.clone_into(&mut Arc::make_mut(&mut host.capabilities).os);
     }
-    // A trust record (`Standing`) with 50 verified results.
-    let (key, standing) =
-        (Key(Digest::of(&id.to_le_bytes()).0), Standing { compared: 50, ..Standing::default() });
-    let host = Host { key, volunteer, standing, ..host };
+    // A trust record with 50 verified results.
+    let key = Key(Digest::of(&id.to_le_bytes()).0);
+    let trust = TrustRecord { compared: 50, ..TrustRecord::default() };
+    let host = Host { key, volunteer, standing: trust, ..host };
     let volunteer = Volunteer::new(volunteer, None, host.enrolled_at);
     vec![Write::PutVolunteer(volunteer), Write::PutHost(Box::new(host))]
 }

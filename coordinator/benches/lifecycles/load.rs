@@ -136,7 +136,8 @@ impl Load {
     /// Returns the lifecycles per second while `other` runs.
     async fn rate_during(&self, other: impl Future<Output = ()>) -> f64 {
         // Start the clock after the query, which is slow on a busy coordinator.
-        let (done_before, started_at) = (self.grid.done(self.job).await, Instant::now());
+        let done_before = self.grid.done(self.job).await;
+        let started_at = Instant::now();
         other.await;
         let done = (self.grid.done(self.job).await - done_before).max(1) as f64;
         done / started_at.elapsed().as_secs_f64()
@@ -185,8 +186,8 @@ pub(crate) struct Hosts {
 impl Hosts {
     /// Connects `count` hosts, each of which requests `replicas` leases per message.
     pub(crate) async fn connect(grid: &Grid, count: usize, replicas: u32) -> Self {
-        let (mut hosts, channel) =
-            (Self { is_over: Arc::default(), tasks: JoinSet::new() }, grid.channel().await);
+        let mut hosts = Self { is_over: Arc::default(), tasks: JoinSet::new() };
+        let channel = grid.channel().await;
         for number in 0..count {
             let stream = Stream::attach(number, channel.clone()).await;
             hosts.tasks.spawn(stream.work(replicas, Arc::clone(&hosts.is_over)));
@@ -253,7 +254,8 @@ impl Stream {
     /// Builds a success report for each lease.
     fn successes(&self, leases: Vec<v1::Lease>) -> Vec<v1::Report> {
         let reports = leases.into_iter().map(|lease| {
-            let (replica, inputs) = (lease.replica.unwrap(), lease.inputs_digest[..].try_into());
+            let replica = lease.replica.unwrap();
+            let inputs = lease.inputs_digest[..].try_into();
             stated_success(
                 replica,
                 &question(self.manifests[&replica.job], inputs.ok().map(Digest)),
@@ -269,7 +271,6 @@ impl Stream {
             statement::sign(&self.identity, &mut batch);
             send(&self.sender, Out::Reports(batch)).await;
         }
-        // `outlook` is the host's availability forecast.
         send(&self.sender, Out::Want(v1::Want { leases: want, outlook: None, slots: None })).await;
     }
 
@@ -280,7 +281,8 @@ impl Stream {
         has_reported: bool,
         is_over: &AtomicBool,
     ) -> Option<Vec<v1::Lease>> {
-        let (mut is_acknowledged, mut leases) = (!has_reported, Vec::new());
+        let mut is_acknowledged = !has_reported;
+        let mut leases = Vec::new();
         while !is_acknowledged || leases.is_empty() {
             let next = tokio::time::timeout(Duration::from_secs(1), self.next()).await;
             match next {

@@ -82,8 +82,8 @@ pub(crate) async fn apply_merges(site: &SiteState) -> Result<(), Status> {
 
 /// Returns the number of ledger rows added to the totals.
 async fn add_new_rows(site: &SiteState) -> Result<u64, Status> {
-    let (summed, mut sums) =
-        (site.community.read(totals::summed_rows).await?, LedgerSums::default());
+    let summed = site.community.read(totals::summed_rows).await?;
+    let mut sums = LedgerSums::default();
     let mut has_more = true;
     while has_more && sums.rows < ROWS_PER_WRITE {
         let page = site.read_store(move |store| {
@@ -125,17 +125,27 @@ pub(crate) async fn publish_changes(site: &SiteState) {
 /// Returns counters that change whenever any page's content changes.
 async fn fingerprint(site: &SiteState) -> Result<[u64; 8], Status> {
     let summed = site.community.read(totals::summed_rows).await?;
-    let (connected, remote) =
-        (site.grid.connected_hosts(), site.grid.remote_control().version().await?);
+    let connected = site.grid.connected_hosts();
+    let remote = site.grid.remote_control().version().await?;
     site.read_store(move |store| {
-        let (last, open) = (store.last_ids()?, store.jobs_open(JOBS_OPEN_MAX)?);
+        let last = store.last_ids()?;
+        let open = store.jobs_open(JOBS_OPEN_MAX)?;
         let progress =
             open.iter().map(|job| u64::from(job.counts.ended()) + u64::from(job.tally.leased));
-        let ending =
-            store.jobs_settling(JOBS_OPEN_MAX)?.len() + store.jobs_swept(JOBS_OPEN_MAX)?.len();
-        let (progress, open) = (progress.sum(), open.len() as u64);
-        // `last.act` is the number of the latest audit log entry.
-        Ok([summed, connected, remote, last.job, last.act, open, ending as u64, progress])
+        let ending = store.jobs_settling(JOBS_OPEN_MAX)?.len()
+            + store.jobs_being_swept(JOBS_OPEN_MAX)?.len();
+        let progress = progress.sum();
+        let open = open.len() as u64;
+        Ok([
+            summed,
+            connected,
+            remote,
+            last.job,
+            last.audit_log_entry(),
+            open,
+            ending as u64,
+            progress,
+        ])
     })
     .await
 }

@@ -12,10 +12,10 @@ use axum::response::Response;
 use cookie::{Cookie, SameSite};
 use http::request::Parts;
 use manyhands_core::account::Account;
-use manyhands_core::account::rank::Rank;
 use manyhands_core::base::id::VolunteerId;
 use manyhands_core::base::key::Key;
 use manyhands_core::base::text::is_control;
+use manyhands_core::internal::AdminRole;
 use manyhands_core::store::Store as _;
 use manyhands_net::link::Proof;
 use manyhands_proto::identity::PublicKey;
@@ -66,8 +66,10 @@ impl Context {
     pub(crate) fn new(site: Arc<SiteState>, from: SocketAddr, request: Request) -> Self {
         let (head, body) = request.into_parts();
         let query = form_urlencoded::parse(head.uri.query().unwrap_or_default().as_bytes());
-        let (fields, version) = (query.into_owned().collect(), *site.version.borrow());
-        let (language, body) = (Arc::default(), body.into());
+        let fields = query.into_owned().collect();
+        let version = *site.version.borrow();
+        let language = Arc::default();
+        let body = body.into();
         let mut cx = Self { site, language, user: None, head, version, from, fields, body };
         let accepted =
             [cx.field("lang"), cx.cookie("lang"), cx.header("accept-language")].join(",");
@@ -101,7 +103,7 @@ impl Context {
         let (account, host) = rows.await?;
         let account = match account {
             Some(account) if key == self.site.info.identity.public_key() => {
-                Some(Account { rank: Some(Rank::Own), ..account }) // the owner role
+                Some(Account { rank: Some(AdminRole::OWNER), ..account })
             }
             other => other.filter(|account| !account.is_revoked()),
         };
@@ -132,7 +134,8 @@ impl Context {
     }
 
     pub(crate) fn cookie(&self, name: &str) -> &str {
-        let (name, headers) = (self.cookie_name(name), self.head.headers.get_all("cookie"));
+        let name = self.cookie_name(name);
+        let headers = self.head.headers.get_all("cookie");
         // Cookies of other applications on this host need not be UTF-8.
         let pairs = headers.into_iter().flat_map(|header| header.as_bytes().split(|b| *b == b';'));
         let mut cookies = pairs.filter_map(|pair| Cookie::parse(str::from_utf8(pair).ok()?).ok());
@@ -220,9 +223,9 @@ impl Context {
         self.volunteer().ok_or_else(|| self.forbidden())
     }
 
-    /// Whether the user has this administrative role (a [`Rank`]) or a higher one.
-    pub(crate) fn has_rank(&self, rank: Rank) -> bool {
-        self.account().and_then(|account| account.rank) >= Some(rank)
+    /// Whether the user has this administrative role or a higher one.
+    pub(crate) fn has_rank(&self, rank: AdminRole) -> bool {
+        self.account().and_then(|account| account.role()) >= Some(rank)
     }
 
     pub(crate) fn require(&self, is_allowed: bool) -> Result<(), Status> {

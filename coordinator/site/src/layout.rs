@@ -3,7 +3,7 @@
 use axum::response::{Html, IntoResponse as _, Redirect, Response};
 use http::StatusCode;
 use http::header::CACHE_CONTROL;
-use manyhands_core::account::rank::Rank;
+use manyhands_core::internal::AdminRole;
 use maud::{DOCTYPE, Markup, html};
 use tonic::{Code, Status};
 
@@ -45,7 +45,8 @@ pub(crate) fn page(cx: &Context, title: &str, content: &Markup) -> Response {
 
 /// Renders a page without the header and footer.
 pub(crate) fn document(cx: &Context, title: &str, body: &Markup) -> Response {
-    let (name, cache_key) = (&cx.site.config.name, cx.site.info.started_at.0);
+    let name = &cx.site.config.name;
+    let cache_key = cx.site.info.started_at.0;
     let markup = html! {
         (DOCTYPE)
         html lang=(cx.language.code) data-version=(cx.version) {
@@ -83,7 +84,7 @@ fn navigation(cx: &Context) -> Markup {
         ("news", cx.t("News"), true),
         ("me", cx.t("My page"), cx.volunteer().is_some()),
         ("submit", cx.t("Submit"), cx.account().is_some()),
-        ("operate", cx.t("Admin"), cx.has_rank(Rank::Look)), // the read-only role or higher
+        ("operate", cx.t("Admin"), cx.has_rank(AdminRole::VIEWER)),
         ("login", cx.t("Sign in"), cx.user.is_none()),
     ];
     let current = cx.head.uri.path().split('/').nth(1);

@@ -28,6 +28,7 @@ mod context;
 mod download;
 mod grid;
 mod guard;
+pub mod internal;
 mod language;
 mod layout;
 mod markdown;

@@ -108,13 +108,14 @@ impl Site {
             }
             _ => format!("https://{bound}"),
         };
-        let (config, address) = (config.clone(), address.trim_end_matches(":443").to_owned());
+        let config = config.clone();
+        let address = address.trim_end_matches(":443").to_owned();
         let folder = create(config.folder.clone().unwrap_or_else(|| data_dir.join(CONTENT_DIR)))?;
         // A crash may have left temporary files.
         drop(fs::remove_dir_all(data_dir.join(UPLOADS_DIR)));
-        // `Words`: a translation file cannot be read.
         let languages = Languages::read(&folder).map_err(SiteError::Words)?;
-        let (content, scratch) = (Content { folder }, create(data_dir.join(UPLOADS_DIR))?);
+        let content = Content { folder };
+        let scratch = create(data_dir.join(UPLOADS_DIR))?;
         Ok(Self { listener, certificate, acme, config, address, content, languages, scratch })
     }
 
@@ -149,9 +150,11 @@ impl Site {
             uploads: Arc::new(Semaphore::new(UPLOADS_MAX)),
             manifests: Mutex::default(),
         });
-        let (listener, certificate) = (self.listener, self.certificate);
+        let listener = self.listener;
+        let certificate = self.certificate;
         let expiry = certificate.clone().map(|certificate| report_expiry(certificate, &*site.grid));
-        let (balancers, router) = (site.info.balancers.clone(), routes::router(&site));
+        let balancers = site.info.balancers.clone();
+        let router = routes::router(&site);
         tokio::join!(
             http_server::serve_behind(balancers, listener, router, CONNECTIONS_MAX, certificate),
             background::follow_ledger(&site),

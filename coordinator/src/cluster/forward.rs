@@ -3,8 +3,6 @@
 //! A command that was sent on a link that broke may or may not have been committed. Idempotent
 //! commands are sent again, in their order. The others fail with [`EngineError::InDoubt`], but only
 //! once a new link is up: by then the old leader is fenced off, so the database shows the outcome.
-//! `Command::Come` and `Command::Go` report that a host connected or disconnected;
-//! `FromLeader::Came` and `FromLeader::Went` broadcast those events.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::mem;
@@ -14,11 +12,12 @@ use std::time::Duration;
 
 use futures_util::StreamExt as _;
 use manyhands_core::api::command::Command;
-use manyhands_core::api::effect::Effect;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::id::HostId;
+use manyhands_core::internal::{ConnectCommand, DisconnectCommand, ForecastCommand, PromptEffect};
 use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_proto::cluster::FromLeader;
+use manyhands_proto::internal::{HostsConnected, HostsDisconnected};
 use manyhands_store::postgres::Outage;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep};
@@ -104,15 +103,14 @@ impl Forwarder {
         let failure = || Err(outage.borrow().map_or(EngineError::NoLeader, EngineError::Database));
         self.in_flight.drain(..).for_each(|(_, responder)| respond(responder, failure()));
         while let Some(Envelope { command, responder }) = self.inbox.recv().await {
-            // `Noted` is a plain acknowledgement.
-            let outcome = if self.track_presence(&command) { Ok(Reply::Noted) } else { failure() };
+            let outcome = if self.track_presence(&command) { Ok(Reply::ACK) } else { failure() };
             respond(Some(responder), outcome);
         }
     }
 
     /// Returns when the link breaks or the mailbox is closed.
     async fn serve(&mut self, link: &mut Link) -> Option<()> {
-        let FromLeader::Came(all_hosts) = link.from_leader.next().await? else { return None };
+        let HostsConnected(all_hosts) = link.from_leader.next().await? else { return None };
         self.resume(&link.to_leader, all_hosts).await;
         loop {
             tokio::select! {
@@ -120,7 +118,7 @@ impl Forwarder {
                 envelope = self.inbox.recv(), if self.in_flight.len() < IN_FLIGHT_MAX => {
                     let Envelope { command, responder } = envelope?;
                     if self.track_presence(&command) {
-                        respond(Some(responder), Ok(Reply::Noted));
+                        respond(Some(responder), Ok(Reply::ACK));
                         self.send(&link.to_leader, command, None);
                     } else {
                         self.send(&link.to_leader, command, Some(responder));
@@ -134,7 +132,7 @@ impl Forwarder {
     async fn resume(&mut self, to_leader: &CommandSender, mut remote_hosts: Vec<HostId>) {
         let in_flight = mem::take(&mut self.in_flight);
         for presence in self.connected.values().copied().collect::<Vec<_>>() {
-            self.send(to_leader, Command::Come(presence), None);
+            self.send(to_leader, ConnectCommand(presence), None);
         }
         for (copy, responder) in in_flight {
             match copy {
@@ -147,18 +145,17 @@ impl Forwarder {
         hub.resynchronise(remote_hosts);
         callers.invalidate_all();
         let assigned = reader.read(|store| store.called_hosts()).await.unwrap_or_default();
-        // `Turn` prompts a host to request the work that is assigned to it.
-        hub.publish(assigned.into_iter().map(|host| Effect::Turn { host }).collect());
+        hub.publish(assigned.into_iter().map(|host| PromptEffect { host }).collect());
     }
 
     /// Tracks which hosts are connected here. Returns whether the command is a presence update.
     fn track_presence(&mut self, command: &Command) -> bool {
         match command {
-            Command::Come(presence) => {
+            ConnectCommand(presence) => {
                 self.connected.insert(presence.host, *presence);
                 self.node.hub.disconnected_remotely(&[presence.host]);
             }
-            Command::Go(host) => drop(self.connected.remove(host)),
+            DisconnectCommand(host) => drop(self.connected.remove(host)),
             _ => return false,
         }
         true
@@ -169,8 +166,8 @@ impl Forwarder {
             command,
             Command::Report(_)
                 | Command::Renew(_)
-                | Command::Foresee(_) // a forecast
-                | Command::Roster // a list of available hosts
+                | ForecastCommand(_)
+                | Command::LIST_HOSTS
                 | Command::Repair(_)
         );
         self.in_flight.push_back((is_idempotent.then(|| command.clone()), responder));
@@ -185,17 +182,17 @@ impl Forwarder {
             FromLeader::Reply(reply) => respond(self.in_flight.pop_front()?.1, Ok(reply)),
             FromLeader::Failed => respond(self.in_flight.pop_front()?.1, Err(EngineError::Failed)),
             FromLeader::Effects(effects) => node.hub.publish(effects),
-            FromLeader::Came(hosts) => {
+            HostsConnected(hosts) => {
                 for host in hosts {
                     node.hub.connected_remotely(host);
-                    // A superseded stream sends no `Go`, but the leader may have registered it
-                    // after the remote stream.
+                    // A superseded stream reports no disconnection, but the leader may have
+                    // registered it after the remote stream.
                     if self.connected.remove(&host).is_some() {
-                        self.send(to_leader, Command::Go(host), None);
+                        self.send(to_leader, DisconnectCommand(host), None);
                     }
                 }
             }
-            FromLeader::Went(hosts) => node.hub.disconnected_remotely(&hosts),
+            HostsDisconnected(hosts) => node.hub.disconnected_remotely(&hosts),
             FromLeader::Paused(is_paused) => node.is_paused.store(is_paused, Ordering::Relaxed),
             FromLeader::Revoked => node.callers.invalidate_all(),
         }

@@ -1,6 +1,4 @@
 //! A *term* is one epoch of leadership: an engine, and the links of all coordinators to it.
-//! `Command::Come` and `Command::Go` report that a host connected or disconnected;
-//! `FromLeader::Came` and `FromLeader::Went` broadcast those events.
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -14,7 +12,9 @@ use manyhands_core::api::effect::Effect;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::id::HostId;
 use manyhands_core::engine::Engine;
+use manyhands_core::internal::{ConnectCommand, DisconnectCommand};
 use manyhands_proto::cluster::FromLeader;
+use manyhands_proto::internal::{HostsConnected, HostsDisconnected};
 use manyhands_store::postgres::{Writer, spawn_blocking};
 use tokio::sync::{Mutex, broadcast, mpsc};
 use tokio_util::sync::CancellationToken;
@@ -87,7 +87,8 @@ impl Term {
     pub(super) async fn start(node: &Arc<Node>, epoch: u64) -> Result<Arc<Self>, AnyError> {
         let events = broadcast::Sender::new(EVENTS_MAX);
         let broadcaster = Arc::new(Broadcaster { events, timer: Hub::new(0) });
-        let (node, publisher) = (Arc::clone(node), Arc::clone(&broadcaster));
+        let node = Arc::clone(node);
+        let publisher = Arc::clone(&broadcaster);
         let open = move || -> Result<_, AnyError> {
             let writer = Writer::open(&node.database, epoch)?;
             let is_paused = writer.is_paused()?;
@@ -126,7 +127,8 @@ impl Term {
         commands: BoxStream<'static, Command>,
     ) -> mpsc::Receiver<FromLeader> {
         let (to_follower, messages) = mpsc::channel(QUEUED_MAX);
-        let (id, links) = (self.next_link.fetch_add(1, Ordering::Relaxed), self.links.clone());
+        let id = self.next_link.fetch_add(1, Ordering::Relaxed);
+        let links = self.links.clone();
         links.spawn(async move {
             let overdue = async {
                 self.ended.cancelled().await;
@@ -153,7 +155,7 @@ impl Term {
             let owners = self.owners.lock().await;
             (self.broadcaster.events.subscribe(), owners.keys().copied().collect())
         };
-        to_follower.send(FromLeader::Came(hosts)).await.ok()?;
+        to_follower.send(HostsConnected(hosts)).await.ok()?;
         to_follower.send(FromLeader::Paused(self.is_paused.load(Ordering::SeqCst))).await.ok()?;
         let (queue, mut queued) = mpsc::channel::<Submitted>(QUEUED_MAX);
         let intake = async move {
@@ -185,21 +187,21 @@ impl Term {
 
     async fn submit(&self, link: LinkId, command: Command) -> Result<Submitted, EngineError> {
         let _owners = match &command {
-            Command::Come(presence) => {
+            ConnectCommand(presence) => {
                 let mut owners = self.owners.lock().await;
                 if owners.insert(presence.host, link) != Some(link) {
-                    self.broadcaster.broadcast(Some(link), FromLeader::Came(vec![presence.host]));
+                    self.broadcaster.broadcast(Some(link), HostsConnected(vec![presence.host]));
                 }
                 Some(owners)
             }
-            Command::Go(host) => {
+            DisconnectCommand(host) => {
                 let mut owners = self.owners.lock().await;
                 // The host has moved to another coordinator.
                 if owners.get(host) != Some(&link) {
                     return Ok((None, None));
                 }
                 owners.remove(host);
-                self.broadcaster.broadcast(None, FromLeader::Went(vec![*host]));
+                self.broadcaster.broadcast(None, HostsDisconnected(vec![*host]));
                 Some(owners)
             }
             _ => None,
@@ -210,8 +212,7 @@ impl Term {
 
     /// `None` if the outcome will never be known. That ends the term.
     async fn reply(&self, pending: Option<Pending>, pause: Option<bool>) -> Option<FromLeader> {
-        // `Noted` is a plain acknowledgement.
-        let Some(pending) = pending else { return Some(FromLeader::Reply(Reply::Noted)) };
+        let Some(pending) = pending else { return Some(FromLeader::Reply(Reply::ACK)) };
         let reply = match pending.wait().await {
             Ok(reply) => reply,
             Err(EngineError::Failed | EngineError::Full) => return Some(FromLeader::Failed),
@@ -236,9 +237,9 @@ impl Term {
             let mut owners = self.owners.lock().await;
             let hosts = owners.extract_if(.., |_, owner| *owner == link).map(|(host, _)| host);
             let hosts: Vec<HostId> = hosts.collect();
-            self.broadcaster.broadcast(None, FromLeader::Went(hosts.clone()));
+            self.broadcaster.broadcast(None, HostsDisconnected(hosts.clone()));
             for host in hosts {
-                drop(self.engine.send(Command::Go(host)).await);
+                drop(self.engine.send(DisconnectCommand(host)).await);
             }
         };
         self.ended.run_until_cancelled(notify).await;

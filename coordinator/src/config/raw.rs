@@ -57,7 +57,7 @@ pub(super) struct RawConfig {
 pub(super) struct Suspension {
     pub(super) answers: Option<u32>, // outvoted results before a suspension
     pub(super) rest: Option<Span>,   // the length of a first suspension
-    pub(super) rest_max: Option<Span>, // the maximum length of a suspension
+    pub(super) rest_max: Option<Span>,
 }
 
 /// The `[keep]` table.

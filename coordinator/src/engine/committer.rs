@@ -1,5 +1,5 @@
 //! The engine's thread: executes each batch of commands in one transaction, and passes it to the
-//! flusher. `Command::Come` and `Command::Go` mean that a host connected and disconnected.
+//! flusher.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::mem;
@@ -10,6 +10,7 @@ use manyhands_core::api::effect::Effect;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::id::HostId;
 use manyhands_core::engine::Engine;
+use manyhands_core::internal::{ConnectCommand, DisconnectCommand};
 use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::store::StoreError;
 use manyhands_store::postgres::Commit;
@@ -62,7 +63,7 @@ impl<S: WriteStore> BatchCommitter<S> {
     pub(super) fn recover(&mut self) -> Result<Vec<Effect>, StoreError> {
         let mut effects = self.engine.recover(&self.store, clock::engine::now())?;
         for presence in self.connected.values().copied().collect::<Vec<_>>() {
-            self.run_command(Command::Come(presence), &mut Vec::new(), &mut effects)?;
+            self.run_command(ConnectCommand(presence), &mut Vec::new(), &mut effects)?;
         }
         self.internal = take_internal(&mut effects).into();
         Ok(effects)
@@ -107,12 +108,13 @@ impl<S: WriteStore> BatchCommitter<S> {
         let (commands, responders): (Vec<_>, Vec<_>) = batch.into_iter().unzip();
         for command in &commands {
             match command {
-                Command::Come(presence) => drop(self.connected.insert(presence.host, *presence)),
-                Command::Go(host) => drop(self.connected.remove(host)),
+                ConnectCommand(presence) => drop(self.connected.insert(presence.host, *presence)),
+                DisconnectCommand(host) => drop(self.connected.remove(host)),
                 _ => {}
             }
         }
-        let (started_at, mut commit) = (Instant::now(), None);
+        let started_at = Instant::now();
+        let mut commit = None;
         let outcome = match self.transact(commands) {
             Ok((replies, mut effects, pending)) => {
                 commit = pending;
@@ -123,7 +125,8 @@ impl<S: WriteStore> BatchCommitter<S> {
                 Ok((replies, effects))
             }
             Err(failure) => {
-                let (database, commands) = (self.store.name(), responders.len());
+                let database = self.store.name();
+                let commands = responders.len();
                 tracing::error!(%failure, database, commands, "cannot commit to the database");
                 self.roll_back()?;
                 self.needs_recovery = true;
@@ -161,7 +164,8 @@ impl<S: WriteStore> BatchCommitter<S> {
     }
 
     fn transact(&mut self, commands: Vec<Command>) -> Result<TransactionOutput, Failure> {
-        let (mut replies, mut effects) = (Vec::with_capacity(commands.len()), Vec::new());
+        let mut replies = Vec::with_capacity(commands.len());
+        let mut effects = Vec::new();
         self.store.begin()?;
         for command in commands {
             pause_state(&command).map(|is_paused| self.store.set_paused(is_paused)).transpose()?;

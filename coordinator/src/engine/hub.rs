@@ -12,6 +12,7 @@ pub(crate) use connection::HostConnection;
 use manyhands_core::api::effect::Effect;
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::internal::{CloseStreamEffect, PromptEffect, RecallEffect};
 use tokio::sync::{broadcast, oneshot, watch};
 
 use self::connection::{HostConnections, HubFull};
@@ -136,12 +137,12 @@ impl Publish for Hub {
             match effect {
                 Effect::WorkReady { job: _, count } => hosts().work_ready(count),
                 // The engine picked this host for a unit, such as an audit.
-                Effect::Turn { host } => hosts().assign(host),
+                PromptEffect { host } => hosts().assign(host),
                 Effect::Refill { host } => hosts().refill(host),
                 Effect::Abort { host, replicas } => hosts().abort(host, replicas),
-                Effect::CallBack { host, replicas } => hosts().recall(host, replicas),
+                RecallEffect { host, replicas } => hosts().recall(host, replicas),
                 Effect::JobChanged { job } => self.job_changed(job),
-                Effect::Dismiss { host } => hosts().dismiss(host), // its data was erased
+                CloseStreamEffect { host } => hosts().dismiss(host),
                 // The event log and the committer handle these.
                 Effect::Suspended { .. } | Effect::Assimilate { .. } => {}
                 // There may be no subscribers.

@@ -72,8 +72,10 @@ impl Coordinator {
 async fn open(config: Config) -> Result<Coordinator, RunError> {
     let folder = DataFolder::open(&config.data_dir)?;
     let Storage { identity, database, blobs, secrets } = Storage::open(&config, &folder)?;
-    let (key, started_at) = (identity.public_key(), clock::now());
-    let (record_file, starts_file) = (folder.path(COORDINATORS), folder.path(STARTS));
+    let key = identity.public_key();
+    let started_at = clock::now();
+    let record_file = folder.path(COORDINATORS);
+    let starts_file = folder.path(STARTS);
     let record = project::import_record(config.record.as_deref(), &record_file, key, started_at)?;
     let start = starts::number(&starts_file, started_at)
         .map_err(|source| FolderError::Unusable { path: starts_file, source })?;
@@ -216,7 +218,8 @@ fn advertised(config: &Config, url: &DatabaseUrl, bound: SocketAddr) -> Result<A
     let route_to_database = || {
         let server =
             url.server()?.to_socket_addrs().ok()?.find(|addr| addr.is_ipv4() || bound.is_ipv6())?;
-        let (v4, v6) = (IpAddr::from(Ipv4Addr::UNSPECIFIED), IpAddr::from(Ipv6Addr::UNSPECIFIED));
+        let v4 = IpAddr::from(Ipv4Addr::UNSPECIFIED);
+        let v6 = IpAddr::from(Ipv6Addr::UNSPECIFIED);
         let any = if server.is_ipv4() { v4 } else { v6 };
         // Connecting a UDP socket only chooses a route.
         let socket = UdpSocket::bind((any, 0)).ok()?;
@@ -252,7 +255,8 @@ async fn open_site(
     engine: &EngineHandle,
     invite: &Invite,
 ) -> Result<(Community, Option<Box<SiteServer>>), RunError> {
-    let (path, url) = (config.data_dir.join(COMMUNITY), database.url());
+    let path = config.data_dir.join(COMMUNITY);
+    let url = database.url();
     let community =
         url.map_or_else(|| Community::open(&path), |url| Ok(Community::postgres(url)))?;
     let Some(site) = &config.site else { return Ok((community, None)) };
@@ -269,8 +273,8 @@ fn settings(config: &Config) -> Settings {
     Settings {
         open_enrolment: config.open_enrolment,
         invalid_max: answers,
-        rest_base: to_span(rest),    // the length of a first suspension
-        rest_max: to_span(rest_max), // the longest temporary suspension
+        rest_base: to_span(rest),
+        rest_max: to_span(rest_max),
         lease_min: to_span(config.heartbeat.saturating_mul(HEARTBEATS)),
         ..Settings::default()
     }
@@ -342,7 +346,8 @@ async fn try_admit(engine: &EngineHandle, reader: &Reader, key: Key) -> Result<(
     }
     // The invite is used up immediately, so its token need not be random.
     let token = Digest::of(&[b"the operator's own invite", key.as_bytes().as_slice()].concat());
-    let (role, expires_at) = (invite::Role::Scientist, Timestamp(u64::MAX));
+    let role = invite::Role::Scientist;
+    let expires_at = Timestamp(u64::MAX);
     engine.call(Command::Invite(invite::Invite { token, role, uses_left: 1, expires_at })).await?;
     let name = "operator".to_owned();
     engine.call(Command::Admit(Admit { key, name, token })).await.map(drop)

@@ -154,8 +154,7 @@ impl Peers {
 fn refused(reason: &Unregistered) -> Status {
     let message = reason.to_string();
     match reason {
-        // `TooNear`: a remote host tried to register a private or loopback address.
-        Unregistered::Record(_) | Unregistered::TooNear => Status::invalid_argument(message),
+        Unregistered::Record(_) | &Unregistered::LOCAL_ADDRESS => Status::invalid_argument(message),
         Unregistered::Other => Status::permission_denied(message), // another host's record
         Unregistered::Replayed { .. } => Status::failed_precondition(message),
         Unregistered::Full => Status::resource_exhausted(message),

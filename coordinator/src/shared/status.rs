@@ -2,10 +2,15 @@
 
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::{
+    CommitmentMismatch, HostNotTrusted, QuotaExceeded, RequirementNotMet, SelfAssignmentDisabled,
+    StateMismatch,
+};
 use manyhands_core::query::Answer;
 use manyhands_proto::convert::WireError;
 use manyhands_proto::pushback::with_pushback;
 use manyhands_swarm::FetchError;
+use manyhands_swarm::internal::BlobRemoved;
 use tonic::{Code, Status};
 
 use super::origin::OriginError;
@@ -45,11 +50,11 @@ fn code(refusal: &Refusal) -> Code {
         | Refusal::LeaseExpired(_)
         | Refusal::TooFewVolunteers { .. }
         | Refusal::OtherManifest { .. } // signed for a different manifest
-        | Refusal::NotSelfChosen(_) // the job forbids self-assigned units
-        | Refusal::NoStanding { .. } // the host is on probation, or too few are trusted
-        | Refusal::Misfit { .. } // the host does not meet the job's requirements
+        | SelfAssignmentDisabled(_)
+        | HostNotTrusted { .. }
+        | RequirementNotMet { .. }
         | Refusal::NoReplay(_)
-        | Refusal::OtherState(_) // the uploaded state has the wrong step or hash
+        | StateMismatch(_)
         | Refusal::NoCheckpoints { .. } => Code::FailedPrecondition,
         Refusal::UnknownJob(_)
         | Refusal::Deleted(_)
@@ -58,8 +63,7 @@ fn code(refusal: &Refusal) -> Code {
         | Refusal::UnknownLease(_)
         | Refusal::NeverEnrolled(_)
         | Refusal::UnknownScientist(_) => Code::NotFound,
-        // `NotAsSealed`: the result does not match the host's commitment.
-        Refusal::ReportedDifferently(_) | Refusal::NotAsSealed(_) => Code::AlreadyExists,
+        Refusal::ReportedDifferently(_) | CommitmentMismatch(_) => Code::AlreadyExists,
         Refusal::WrongHost { .. }
         | Refusal::HostSuspended { .. }
         | Refusal::HostForgotten(_)
@@ -75,8 +79,7 @@ fn code(refusal: &Refusal) -> Code {
         | Refusal::OutOfBounds { .. }
         | Refusal::Output { .. }
         | Refusal::OutputTwice { .. } => Code::InvalidArgument,
-        // `Reached`: the scientist has reached a quota.
-        Refusal::TooManyJobs { .. } | Refusal::Reached(_) => Code::ResourceExhausted,
+        Refusal::TooManyJobs { .. } | QuotaExceeded(_) => Code::ResourceExhausted,
     }
 }
 
@@ -120,7 +123,7 @@ pub(crate) fn origin(error: OriginError) -> Status {
         OriginError::Small(_) => Code::InvalidArgument, // too small to share peer-to-peer
         OriginError::Swarm(FetchError::TooMany) => Code::ResourceExhausted,
         // The blob was added twice, it was removed, or the random number generator failed.
-        OriginError::Swarm(FetchError::Twice(_) | FetchError::Left(_) | FetchError::Chance(_))
+        OriginError::Swarm(FetchError::Twice(_) | BlobRemoved(_) | FetchError::Chance(_))
         | OriginError::Stopped => Code::Unavailable,
     };
     Status::new(code, error.to_string())

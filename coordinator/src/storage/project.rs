@@ -97,7 +97,6 @@ fn check_listed(
     if record.record.coordinators().iter().any(|entry| entry.key == key) {
         return Ok(());
     }
-    // `NotNamed`: the list lacks this coordinator's key.
     Err(ProjectError::NotNamed { path: path.to_owned(), key: own_key })
 }
 
@@ -129,8 +128,9 @@ mod tests {
     #[test]
     fn imported_record_is_stored_until_a_newer_one_replaces_it() {
         let dir = tempfile::tempdir().unwrap();
-        let (stored_file, own_key, expiry) =
-            (dir.path().join("stored"), identity(2).public_key(), NOW.plus(Span::hours(9)));
+        let stored_file = dir.path().join("stored");
+        let own_key = identity(2).public_key();
+        let expiry = NOW.plus(Span::hours(9));
         let import =
             |new_file: Option<&Path>, now| import_record(new_file, &stored_file, own_key, now);
         assert!(import(None, NOW).unwrap().is_none());
@@ -153,8 +153,9 @@ mod tests {
     #[test]
     fn foreign_or_forged_record_is_refused() {
         let dir = tempfile::tempdir().unwrap();
-        let (stored_file, own_key, expiry) =
-            (dir.path().join("stored"), identity(2).public_key(), NOW.plus(Span::hours(9)));
+        let stored_file = dir.path().join("stored");
+        let own_key = identity(2).public_key();
+        let expiry = NOW.plus(Span::hours(9));
         let error_for = |new_file: &Path| {
             import_record(Some(new_file), &stored_file, own_key, NOW).unwrap_err().to_string()
         };

@@ -16,8 +16,8 @@ pub(crate) fn unit(unit: &WorkUnit) -> [Value; 6] {
         unit_key(unit.id).into(),
         body::unit_state_column(&unit.state).into(),
         unit.ready_at.map(stamp).into(),
-        unit.turn.and_then(|audit| audit.host).map(|host| signed(host.0)).into(),
-        unit.turn.map(|audit| stamp(audit.draw_at)).into(),
+        unit.audit().and_then(|audit| audit.host).map(|host| signed(host.0)).into(),
+        unit.audit().map(|audit| stamp(audit.draw_at)).into(),
         body::UnitBody::from(unit).encode_to_vec().into(),
     ]
 }
@@ -35,7 +35,7 @@ pub(crate) fn host(host: &Host) -> [Value; 9] {
         host.key.0.to_vec().into(),
         host.next_deadline_at().map(stamp).into(),
         signed(host.owner().0).into(),
-        host.standing.compared.into(), // results that count toward probation
+        host.trust().compared.into(),
         stamp(host.seen_at).into(),
         body::HostBody::from(host).encode_to_vec().into(),
         host.block.map(|block| block.as_bytes().to_vec()).into(),
@@ -52,7 +52,7 @@ pub(crate) fn ledger(row: &LedgerRow) -> [Value; 9] {
         replica.number.into(),
         signed(host.0).into(),
         signed(volunteer.0).into(),
-        (*kind == Kind::TakeBack).into(), // whether the row revokes a grant
+        (*kind == Kind::REVOCATION).into(),
         signed(amount.0).into(),
         stamp(*at).into(),
         row.chain.0.to_vec().into(),

@@ -14,17 +14,18 @@ type AuditLogColumns = (i64, i64, Vec<u8>, String, Option<Vec<u8>>);
 
 pub(super) fn audit_log_entry(columns: AuditLogColumns) -> Result<AuditLogEntry, StoreError> {
     let (number, at, by, what, scientist) = columns;
-    let (number, at) = (unsigned("act", number)?, Timestamp(unsigned("at", at)?));
+    let number = unsigned("act", number)?;
+    let at = Timestamp(unsigned("at", at)?);
     let scientist = scientist.map(|scientist| key(&scientist)).transpose()?;
     Ok(AuditLogEntry { number, at, by: key(&by)?, what, scientist })
 }
 
 pub(super) fn job_stats(columns: (i64, i64, i64, i64, i64)) -> Result<HostJobStats, StoreError> {
-    let (job, host, believed, sampled, audited) = columns;
+    let (job, host, accepted, sampled, audited) = columns;
     Ok(HostJobStats {
         job: JobId(unsigned("job id", job)?),
         host: HostId(unsigned("host id", host)?),
-        believed: narrow("believed", believed)?, // results accepted from this host
+        believed: narrow("believed", accepted)?,
         sampled: narrow("sampled", sampled)?,
         audited: narrow("audited", audited)?,
     })

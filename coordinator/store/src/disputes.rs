@@ -21,7 +21,7 @@ impl<C: Sql> SqlStore<C> {
             params![unit, dispute.due_at().map(stamp), body],
         )?;
         self.execute("delete from called where unit = ?1", [unit])?;
-        for host in dispute.called() {
+        for host in dispute.notified_hosts() {
             let sql = "insert into called (unit, host) values (?1, ?2) on conflict do nothing";
             self.execute(sql, [unit, signed(host.0)])?;
         }

@@ -24,16 +24,16 @@ pub(super) fn append(connection: &impl Sql, row: &LedgerRow) -> Result<(), Store
     connection.execute(sql, columns::ledger(row))?;
 
     let Entry { kind, replica, host, volunteer, .. } = &row.entry;
-    let (job, host, credit) =
-        (signed(replica.unit.job.0), signed(host.0), capped_amount(&row.entry));
-    let sql = match kind {
+    let job = signed(replica.unit.job.0);
+    let host = signed(host.0);
+    let credit = capped_amount(&row.entry);
+    let sql = match *kind {
         Kind::Grant => {
             "insert into voucher (job, host, volunteer, replicas, credit) values (?1, ?2, ?3, 1, ?4)
              on conflict (job, host) do update
              set replicas = voucher.replicas + 1, credit = voucher.credit + ?4"
         }
-        // Revokes a grant.
-        Kind::TakeBack => {
+        Kind::REVOCATION => {
             "insert into voucher (job, host, volunteer, replicas, credit) values (?1, ?2, ?3, 0, 0)
              on conflict (job, host) do update
              set replicas = case when voucher.replicas > 0 then voucher.replicas - 1 else 0 end,
@@ -112,7 +112,7 @@ fn entry(numbers: &[i64; 8]) -> Result<Entry, StoreError> {
 fn decode_kind(column: i64) -> Result<Kind, StoreError> {
     match column {
         0 => Ok(Kind::Grant),
-        1 => Ok(Kind::TakeBack),
+        1 => Ok(Kind::REVOCATION),
         other => Err(corrupt("kind of a ledger row", other)),
     }
 }

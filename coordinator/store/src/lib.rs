@@ -13,6 +13,7 @@ mod columns;
 mod copy;
 mod decode;
 mod disputes;
+pub mod internal;
 mod ledger;
 mod open;
 pub mod postgres;

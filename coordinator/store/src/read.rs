@@ -1,7 +1,7 @@
 //! Implements the core's [`Store`] trait, which documents each method, with SQL queries. Some
 //! tables have historical names: `part` holds each host's audit counts in a job, `voucher` its
 //! credit in a job, `vouched` its votes, `called` its pending dispute questions, and `act` the
-//! audit log. A unit's `turn` is its audit assignment.
+//! audit log. The column `turn_host` is a unit's auditor.
 
 use std::sync::Arc;
 
@@ -16,10 +16,11 @@ use manyhands_core::credit::MicroCredits;
 use manyhands_core::credit::ledger::{Head, LedgerRow};
 use manyhands_core::host::Host;
 use manyhands_core::host::volunteer::Volunteer;
+use manyhands_core::internal::Contributor;
 use manyhands_core::job::Job;
 use manyhands_core::job::result_index::IndexEntry;
 use manyhands_core::job::workflow::{Links, Update};
-use manyhands_core::store::{LastIds, Store, StoreError, Voucher, Write};
+use manyhands_core::store::{LastIds, Store, StoreError, Write};
 use manyhands_core::trust::job_stats::HostJobStats;
 use manyhands_core::trust::statement::Equivocation;
 use manyhands_core::unit::WorkUnit;
@@ -469,13 +470,13 @@ impl<C: Sql> Store for SqlStore<C> {
         ledger::rows(&self.connection, skip, limit as u64)
     }
 
-    fn vouchers(&self, job: JobId, limit: usize) -> Result<Vec<Voucher>, StoreError> {
+    fn vouchers(&self, job: JobId, limit: usize) -> Result<Vec<Contributor>, StoreError> {
         self.connection.list(
             "select host, volunteer, replicas from voucher
              where job = ?1 and replicas > 0 order by host limit ?2",
             [signed(job.0), signed(limit as u64)],
             |(host, volunteer, replicas): (i64, i64, i64)| {
-                Ok(Voucher {
+                Ok(Contributor {
                     host: HostId(unsigned("host id", host)?),
                     volunteer: VolunteerId(unsigned("volunteer id", volunteer)?),
                     replicas: narrow("replicas", replicas)?,

@@ -9,7 +9,8 @@ use manyhands_core::base::key::Key;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
 use manyhands_core::credit::ledger::Replay;
-use manyhands_core::host::{Host, HostState, Reopening, Standing};
+use manyhands_core::host::{Host, HostState, Reopening};
+use manyhands_core::internal::TrustRecord;
 use manyhands_core::job::order::Order;
 use manyhands_core::job::{Counts, Job};
 use manyhands_core::store::conformance::{Fixture, rows};
@@ -71,7 +72,8 @@ fn overwritten_unit_is_never_read_from_the_cache() {
 fn rollback_clears_the_cache() {
     let dir = tempfile::tempdir().unwrap();
     let mut store = SqliteStore::open(&dir.path().join("c.db")).unwrap();
-    let (unit, host) = (rows::unit(JobId(1).unit(3)), rows::host(7, &[30]));
+    let unit = rows::unit(JobId(1).unit(3));
+    let host = rows::host(7, &[30]);
     let writes = vec![Write::PutUnit(unit.clone()), Write::PutHost(Box::new(host.clone()))];
     store.apply(writes).unwrap();
     let changed = Host { nickname: "other".to_owned(), ..host.clone() };
@@ -96,8 +98,9 @@ fn format_1_is_migrated() {
     old.execute_batch(rows).unwrap();
     old.close().unwrap();
     let store = SqliteStore::open(&path).unwrap();
-    let vouched = store.units_vouched(HostId(7), JobId(0).unit(0), 2).unwrap();
-    assert_eq!(vouched, [JobId(1).unit(3), JobId(1).unit(4)]);
+    let store: &dyn Store = &store;
+    let voted_on = store.units_voted_on(HostId(7), JobId(0).unit(0), 2).unwrap();
+    assert_eq!(voted_on, [JobId(1).unit(3), JobId(1).unit(4)]);
 
     let mut replay = Replay::default();
     let rows = store.ledger(0, 9_999).unwrap();
@@ -107,8 +110,8 @@ fn format_1_is_migrated() {
     assert_eq!(rows[1].entry.at, Timestamp(1001));
 }
 
-/// Replicas keep their vote (`is_voice`), suspensions become permanent and start a new epoch
-/// (`life`), and active hosts keep the strikes in their trust record (`standing`).
+/// Replicas keep their vote, suspensions become permanent and start a new epoch, and active hosts
+/// keep the strikes in their trust record.
 #[test]
 fn format_2_is_migrated() {
     let (_dir, path, old) = old_database(2);
@@ -134,20 +137,24 @@ fn format_2_is_migrated() {
     let store = SqliteStore::open(&path).unwrap();
     let from = JobId(1).unit(3);
     let replicas = store.unit(from).unwrap().unwrap().replicas;
-    let votes: Vec<_> = replicas.iter().map(|it| (it.host, it.life, it.is_voice)).collect();
+    let votes: Vec<_> = replicas.iter().map(|it| (it.host, it.epoch(), it.has_vote())).collect();
     assert_eq!(votes, [(HostId(1), 0, true)]);
     let [active, suspended] = store.hosts(None, 9).unwrap().try_into().unwrap();
     assert_eq!(active.state, HostState::Active);
-    assert_eq!(active.standing, Standing { strikes: 2, ..Standing::default() });
+    assert_eq!(active.trust(), TrustRecord { strikes: 2, ..TrustRecord::default() });
     let suspended_at = Timestamp(70);
     assert_eq!(suspended.state, HostState::Suspended { suspended_at, until: None, unit: None });
     assert_eq!(suspended.reopening, Some(Box::new(Reopening { since: suspended_at, from })));
-    assert_eq!(suspended.standing.life, 1, "its earlier results no longer count");
+    assert_eq!(suspended.epoch(), 1, "its earlier results no longer count");
     assert_eq!(store.hosts_due(suspended_at, 9).unwrap(), [suspended]);
     let job = store.job(JobId(1)).unwrap().unwrap();
-    assert_eq!((job.policy.confidence, job.order, job.parts), (None, Order(None), 0));
+    assert_eq!(
+        (job.policy.confidence, job.order, job.hosts_with_results()),
+        (None, Order(None), 0)
+    );
     assert_eq!((job.tally.leased, job.tally.compared, job.tally.valid), (9, 0, 8));
-    assert_eq!(store.parties_of_standing(1, Timestamp(0), 9).unwrap(), 0);
+    let store: &dyn Store = &store;
+    assert_eq!(store.trusted_party_count(1, Timestamp(0), 9).unwrap(), 0);
 }
 
 /// The migrations up to format 9.
@@ -214,7 +221,8 @@ fn format_9_is_migrated() {
     old.close().unwrap();
 
     let mut store = SqliteStore::open(&path).unwrap();
-    let (key, name) = (Key([7; 32]), "Ada".to_owned());
+    let key = Key([7; 32]);
+    let name = "Ada".to_owned();
     let ada = Account::new(key, name, Timestamp(70));
     assert_eq!(store.accounts(None, 9).unwrap(), [ada]);
     assert_eq!(

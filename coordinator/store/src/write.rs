@@ -7,6 +7,7 @@ use manyhands_core::api::audit_log::AuditLogEntry;
 use manyhands_core::base::id::{HostId, UnitId};
 use manyhands_core::host::Host;
 use manyhands_core::host::volunteer::Volunteer;
+use manyhands_core::internal::{AppendAuditLog, PutHostJobStats, RecordVote};
 use manyhands_core::job::Job;
 use manyhands_core::job::result_index::IndexEntry;
 use manyhands_core::store::{StoreError, Write};
@@ -33,19 +34,21 @@ impl<C: Sql> SqlStore<C> {
             Write::PutInvite(invite) => self.put_invite(&invite),
             Write::DropInvites { volunteer } => self.drop_invites(&volunteer),
             Write::PutAccount(account) => self.put_account(&account),
-            Write::PutPart(stats) => self.put_job_stats(stats),
+            PutHostJobStats(stats) => self.put_job_stats(stats),
             Write::PutDispute(dispute) => self.put_dispute(&dispute),
             Write::AppendLedger(row) => ledger::append(&self.connection, &row),
-            Write::Vouch { host, unit } => self.record_vote(host, unit),
+            RecordVote { host, unit } => self.record_vote(host, unit),
             Write::KeepEvidence { host, of: evidence } => self.put_evidence(host, &evidence),
-            Write::KeepAct(entry) => self.put_audit_log_entry(&entry),
+            AppendAuditLog(entry) => self.put_audit_log_entry(&entry),
         }
     }
 
     fn put_job(&self, job: &Job) -> Result<(), StoreError> {
         let body = body::JobBody::from(job).encode_to_vec();
-        let (id, state) = (signed(job.id.0), body::job_state_column(job));
-        let (manifest, stored_bytes) = (body::manifest_column(job).0, signed(job.stored_bytes));
+        let id = signed(job.id.0);
+        let state = body::job_state_column(job);
+        let manifest = body::manifest_column(job).0;
+        let stored_bytes = signed(job.stored_bytes);
         let unindexed = job.unindexed_scope().map(|scope| scope.0);
         self.execute(
             "insert into job (id, manifest, submitter, state, body, stored_bytes, unindexed)
@@ -96,11 +99,11 @@ impl<C: Sql> SqlStore<C> {
     }
 
     fn put_job_stats(&self, stats: HostJobStats) -> Result<(), StoreError> {
-        let HostJobStats { job, host, believed, sampled, audited } = stats;
+        let HostJobStats { job, host, believed: accepted, sampled, audited } = stats;
         self.execute(
             "insert into part (job, host, believed, sampled, audited) values (?1, ?2, ?3, ?4, ?5)
              on conflict (job, host) do update set believed = ?3, sampled = ?4, audited = ?5",
-            params![signed(job.0), signed(host.0), believed, sampled, audited],
+            params![signed(job.0), signed(host.0), accepted, sampled, audited],
         )
     }
 

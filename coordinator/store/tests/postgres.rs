@@ -211,12 +211,12 @@ fn every_table_has_a_primary_key() {
 #[test]
 fn statements_that_time_out_leave_no_backends() {
     let url = migrated();
-    let (holder, db) =
-        (Postgres::new(&url), Postgres::new(&url).with_timeout(Duration::from_secs(1)));
+    let holder = Postgres::new(&url);
+    let db = Postgres::new(&url).with_timeout(Duration::from_secs(1));
     holder.execute("begin", ()).unwrap();
     holder.execute("lock table leader", ()).unwrap();
     for _ in 0..4 {
-        assert_eq!(Outage::of(&lease::leader(&db).unwrap_err()), Some(Outage::Silent)); // timeout
+        assert_eq!(Outage::of(&lease::leader(&db).unwrap_err()), Some(Outage::TIMEOUT));
     }
     let waiting =
         "select count(*) from pg_locks where not granted and relation = 'leader'::regclass";

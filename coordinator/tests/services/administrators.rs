@@ -1,13 +1,14 @@
 //! Remote administration: roles, revocation and the audit log.
 
 use bytes::Bytes;
+use manyhands_proto::internal::{WireAdminRole, WireAuditLogEntry};
 use manyhands_proto::v1;
 use manyhands_proto::v1::revoke_request::What;
 use tonic::Code;
 
 use crate::grid::{Client, Grid, manifest};
 
-async fn appoint(owner: &mut Client, client: &Client, rank: v1::Rank) -> Result<(), Code> {
+async fn appoint(owner: &mut Client, client: &Client, rank: WireAdminRole) -> Result<(), Code> {
     let request = v1::AppointRequest { key: client.key(), rank: rank.into() };
     owner.admin.appoint(request).await.map(drop).map_err(|status| status.code())
 }
@@ -17,7 +18,7 @@ async fn revoke(caller: &mut Client, target: What) -> Result<(), Code> {
     caller.admin.revoke(request).await.map(drop).map_err(|status| status.code())
 }
 
-async fn audit_log(caller: &mut Client) -> Result<Vec<v1::Act>, Code> {
+async fn audit_log(caller: &mut Client) -> Result<Vec<WireAuditLogEntry>, Code> {
     let response = caller.admin.acts(v1::ActsRequest::default()).await;
     response.map(|response| response.into_inner().acts).map_err(|status| status.code())
 }
@@ -35,8 +36,8 @@ async fn each_role_has_exactly_its_permissions() {
         (grid.scientist().await, grid.scientist().await, grid.scientist().await);
     let denied = Code::PermissionDenied;
     assert_eq!(audit_log(&mut ada).await, Err(denied));
-    appoint(&mut owner, &ada, v1::Rank::Look).await.unwrap(); // the read-only role
-    appoint(&mut owner, &bob, v1::Rank::Operate).await.unwrap();
+    appoint(&mut owner, &ada, WireAdminRole::VIEWER).await.unwrap();
+    appoint(&mut owner, &bob, WireAdminRole::OPERATOR).await.unwrap();
 
     let job = eve.submit(&manifest("of eve", 3)).await.job;
     let cancel = v1::CancelRequest { job };
@@ -44,13 +45,13 @@ async fn each_role_has_exactly_its_permissions() {
     assert_eq!(ada.jobs.cancel(cancel).await.unwrap_err().code(), denied);
     assert_eq!(revoke(&mut ada, What::Scientist(eve.key())).await, Err(denied));
     assert!(bob.jobs.cancel(cancel).await.is_ok());
-    assert_eq!(appoint(&mut bob, &eve, v1::Rank::Own).await, Err(denied)); // the owner role
+    assert_eq!(appoint(&mut bob, &eve, WireAdminRole::OWNER).await, Err(denied));
     assert_eq!(revoke(&mut bob, What::Scientist(ada.key())).await, Err(denied), "ada has a role");
     assert_eq!(revoke(&mut bob, What::Scientist(eve.key())).await, Ok(()));
     let refused = eve.try_submit(&manifest("another", 1)).await.unwrap_err();
     assert_eq!(refused.code(), denied);
 
-    appoint(&mut owner, &bob, v1::Rank::Unspecified).await.unwrap();
+    appoint(&mut owner, &bob, WireAdminRole::Unspecified).await.unwrap();
     assert_eq!(audit_log(&mut bob).await, Err(denied), "removing a role takes effect immediately");
     let entries = audit_log(&mut ada).await.unwrap();
     let by_bob: Vec<_> = entries

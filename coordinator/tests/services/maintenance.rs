@@ -4,7 +4,8 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use manyhands_coordinator::backup::{BackupError, backup, restore};
+use manyhands_coordinator::backup::{backup, restore};
+use manyhands_coordinator::internal::{BackupOfOtherGrid, InvalidSource, TargetNotEmpty};
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::time::Span;
 use manyhands_proto::v1;
@@ -33,7 +34,8 @@ async fn grid_with_results() -> (Grid, Client, u64) {
 async fn live_backup_can_be_restored_and_continued() {
     let (grid, mut ada, job) = grid_with_results().await;
     let temp = tempfile::tempdir().unwrap();
-    let (backup_dir, data) = (temp.path().join("backup"), tempfile::tempdir().unwrap());
+    let backup_dir = temp.path().join("backup");
+    let data = tempfile::tempdir().unwrap();
     let first = backup(grid.dir(), &backup_dir).unwrap();
     assert!(first.blobs >= 3 && first.fresh_bytes > RESULT.len() as u64, "{first:?}");
 
@@ -61,15 +63,13 @@ async fn backup_and_restore_never_overwrite_unrelated_data() {
     let [backup_dir, notes, empty] = ["kept", "notes", "empty"].map(|name| temp.path().join(name));
     fs::create_dir_all(&notes).unwrap();
     fs::write(notes.join("notes.txt"), "mine").unwrap();
-    // `Taken`: the target has unrelated files. `NotOne`: the source is not a data folder.
-    // `Other`: the target is a backup of another grid.
-    assert!(matches!(backup(grid.dir(), &notes), Err(BackupError::Taken(_))));
-    assert!(matches!(backup(&notes, &backup_dir), Err(BackupError::NotOne { .. })));
+    assert!(matches!(backup(grid.dir(), &notes), Err(TargetNotEmpty(_))));
+    assert!(matches!(backup(&notes, &backup_dir), Err(InvalidSource { .. })));
     backup(grid.dir(), &backup_dir).unwrap();
-    assert!(matches!(restore(&backup_dir, grid.dir()), Err(BackupError::Taken(_))));
+    assert!(matches!(restore(&backup_dir, grid.dir()), Err(TargetNotEmpty(_))));
 
     let other = Grid::start().await;
-    assert!(matches!(backup(other.dir(), &backup_dir), Err(BackupError::Other(_))));
+    assert!(matches!(backup(other.dir(), &backup_dir), Err(BackupOfOtherGrid(_))));
 
     // The error names a corrupt blob, and everything else is still backed up.
     let name = Digest::of(RESULT).to_string();

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use manyhands_proto::convert::encode_manifest;
+use manyhands_proto::internal::WireQuota;
 use manyhands_proto::v1;
 use manyhands_test_support::messages::{blob_output, success, with_outputs};
 use tonic::Code;
@@ -31,7 +32,7 @@ async fn operator_sees_each_scientists_usage() {
     let job_bytes = (encode_manifest(&job).unwrap().0.len() + MODULE.len()) as u64;
     let usage = find(&all, &ada);
     assert_eq!((usage.jobs_open, usage.units_begun, usage.stored_bytes), (1, 1, job_bytes));
-    assert_eq!(usage.terms, Some(v1::Terms { share: 1, ..Default::default() })); // the quota
+    assert_eq!(usage.quota(), WireQuota { share: 1, ..Default::default() });
     assert_eq!(find(&all, &bob).stored_bytes, 0);
 
     assert_eq!(worker.report(vec![success(replica, b"four")]).await, []);
@@ -52,8 +53,8 @@ async fn refusal_names_exceeded_quota() {
         share: Some(2),
         ..Default::default()
     };
-    let terms = operator.admin.allot(one_job).await.unwrap().into_inner();
-    assert_eq!(terms, v1::Terms { share: 2, jobs_max: Some(1), ..Default::default() });
+    let quota = operator.admin.allot(one_job).await.unwrap().into_inner();
+    assert_eq!(quota, WireQuota { share: 2, jobs_max: Some(1), ..Default::default() });
     ada.submit(&manifest("first", 1)).await;
     ada.put(&encode_manifest(&manifest("second", 1)).unwrap().0).await.unwrap();
     let refused = ada.try_submit(&manifest("second", 1)).await.unwrap_err();
@@ -65,8 +66,8 @@ async fn refusal_names_exceeded_quota() {
         jobs_max: Some(v1::Bound::default()),
         ..Default::default()
     };
-    let terms = operator.admin.allot(no_limit).await.unwrap().into_inner();
-    assert_eq!(terms, v1::Terms { share: 2, ..Default::default() });
+    let quota = operator.admin.allot(no_limit).await.unwrap().into_inner();
+    assert_eq!(quota, WireQuota { share: 2, ..Default::default() });
     assert!(!ada.try_submit(&manifest("second", 1)).await.unwrap().existed);
 }
 

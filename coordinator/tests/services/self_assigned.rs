@@ -31,7 +31,8 @@ fn manifest_with_confidence(name: &str, units: u32) -> Manifest {
 async fn grid_with_reliable_hosts() -> (Grid, Vec<Worker>) {
     let grid = Grid::start().await;
     let mut scientist = grid.scientist().await;
-    let (stop, mut hosts) = (CancellationToken::new(), JoinSet::new());
+    let stop = CancellationToken::new();
+    let mut hosts = JoinSet::new();
     for name in ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j"] {
         hosts.spawn(grid.host_for_volunteer(name).await.compute_until(stop.clone()));
     }
@@ -51,8 +52,7 @@ fn claim(host: &Worker, job: u64, manifest: Digest, units: &[u32]) -> v1::Claim 
         let report = ReplicaReport::try_from(report_for(*unit)).unwrap();
         let class = report.outcome.class().unwrap();
         let commitment = Commitment::new(manifest, *unit, key, class, &SALT);
-        // `sealed` is the hash of the result and a salt.
-        v1::ChosenUnit { unit: *unit, sealed: commitment.sealed.0.to_vec().into() }
+        v1::ChosenUnit { unit: *unit, sealed: commitment.result_hash().0.to_vec().into() }
     };
     v1::Claim { job, units: units.iter().map(commit).collect() }
 }
@@ -72,7 +72,6 @@ async fn claimed_unit_is_granted_only_to_first_reliable_host() {
         claimed.leases.iter().map(|lease| lease.replica.unwrap()).collect()
     };
     let expected = [3, 7].map(|unit| v1::ReplicaId { job, unit, number: 0 });
-    // `taken` lists the units whose claim was rejected.
     assert_eq!((replicas(&granted), &granted.taken), (expected.to_vec(), &vec![]));
     // If the reply was lost, repeating the claim returns the same leases.
     let mut first = first.reconnect_with_claim(&grid, units_claim).await;

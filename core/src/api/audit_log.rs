@@ -2,11 +2,14 @@
 
 use crate::account::invite::{Invite, Role};
 use crate::account::quota::Change;
-use crate::api::command::{Adjust, Allot, Appoint, Command, Pardon, Revoke};
+use crate::api::command::{Adjust, Appoint, Command, Pardon, Revoke};
 use crate::base::digest::Digest;
 use crate::base::key::Key;
 use crate::base::plural::counted;
 use crate::base::time::Timestamp;
+use crate::internal::{
+    ConnectCommand, DisconnectCommand, ForecastCommand, SetQuota, SetQuotaCommand,
+};
 
 /// Number of characters of an invite's id that are shown, enough to identify it within a grid.
 const SHORT_ID_CHARS: usize = 8;
@@ -37,7 +40,7 @@ pub fn describe(command: &Command) -> (String, Option<Key>) {
         Command::Adjust(adjust) => describe_adjustment(adjust),
         Command::Delete(delete) => format!("deleted job {}", delete.job),
         Command::Pardon(Pardon { host, reason: _ }) => format!("pardoned host {host}"),
-        Command::Allot(Allot { scientist, changes }) => {
+        SetQuotaCommand(SetQuota { scientist, changes }) => {
             return (describe_quota_changes(changes), Some(*scientist));
         }
         Command::Appoint(Appoint { scientist, rank }) => {
@@ -64,10 +67,10 @@ pub fn describe(command: &Command) -> (String, Option<Key>) {
         | Command::Discard(_)
         | Command::IndexResults(_)
         | Command::Expand(_)
-        | Command::Come(_)
-        | Command::Go(_)
-        | Command::Foresee(_)
-        | Command::Roster
+        | ConnectCommand(_)
+        | DisconnectCommand(_)
+        | ForecastCommand(_)
+        | &Command::LIST_HOSTS
         | Command::MarkExpiry(..)
         | Command::Repair(_)
         | Command::Request(_)

@@ -3,7 +3,6 @@
 
 use crate::account::invite::Invite;
 use crate::account::quota::Change;
-use crate::account::rank::Rank;
 pub use crate::api::linking::{Merge, SetCode};
 pub use crate::api::submit::{Expand, Expansion, ReuseMode, Submit, SubmitOptions};
 use crate::base::address_block::AddressBlock;
@@ -12,6 +11,7 @@ use crate::base::id::{HostId, JobId, ReplicaId, UnitId};
 use crate::base::key::Key;
 use crate::base::time::{Span, Timestamp};
 use crate::host::availability::AvailabilityForecast;
+use crate::internal::AdminRole;
 use crate::job::machine_limit::MachineLimit;
 use crate::job::raised_limits::RaisedLimits;
 use crate::job::requirement::Capabilities;
@@ -348,7 +348,7 @@ pub struct Appoint {
     /// The scientist's key.
     pub scientist: Key,
     /// The new role, or `None` to remove it.
-    pub rank: Option<Rank>,
+    pub rank: Option<AdminRole>,
 }
 
 /// Revokes an invite, a scientist or a host. Reserved for administrators, and idempotent.

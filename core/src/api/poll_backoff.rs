@@ -18,15 +18,14 @@ const DELAY_MAX: Span = Span::seconds(30);
 #[must_use]
 pub fn needs_polling(idle: Option<Idle>) -> bool {
     match idle {
-        // `Bounded` means that the quota of started units is reached.
-        Some(Idle::NotAllSeen | Idle::OnProbation | Idle::Bounded) => true,
+        Some(Idle::SEARCH_INCOMPLETE | Idle::OnProbation | Idle::AT_QUOTA) => true,
         None
         | Some(
             Idle::LeasesFull { .. }
-            | Idle::Served
+            | Idle::QUEUE_FULL
             | Idle::Paused
             | Idle::NoJobs
-            | Idle::Held
+            | Idle::JOBS_ON_HOLD
             | Idle::NothingFits(_)
             | Idle::TooLong
             | Idle::Backoff

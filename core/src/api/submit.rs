@@ -83,7 +83,8 @@ impl Submit {
     #[must_use]
     pub fn row(&self, id: JobId, now: Timestamp) -> Job {
         let Self { manifest, options, .. } = self;
-        let (draft, is_deferred) = (manifest.draft(), manifest.plan().is_some());
+        let draft = manifest.draft();
+        let is_deferred = manifest.plan().is_some();
         let units_total = if is_deferred { 1 } else { manifest.units_total() };
         let is_dependent = is_deferred || !manifest.dependencies().is_empty();
         let stop = StopState { rule: manifest.stop().clone(), ..StopState::default() };
@@ -110,7 +111,7 @@ impl Submit {
             shape: if is_deferred { Default::default() } else { manifest.shape() },
             order: Order(None),
             file_axis: manifest.file_axis().filter(|_| !is_dependent),
-            begun_ahead: 0, // units started out of order
+            begun_ahead: 0,
             parts: 0,
             state: JobState::Open,
             counts: Counts { waiting: units_total, ..Counts::default() },

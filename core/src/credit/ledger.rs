@@ -112,9 +112,9 @@ pub enum BrokenChain {
 /// and of fixed width, so different rows have different encodings.
 fn chain(before: &Digest, seq: u64, entry: &Entry) -> Digest {
     let Entry { kind, replica, host, volunteer, amount, at } = entry;
-    let kind = match kind {
+    let kind = match *kind {
         Kind::Grant => 0,
-        Kind::TakeBack => 1,
+        Kind::REVOCATION => 1,
     };
     let mut hasher = blake3::Hasher::new_derive_key(CHAIN);
     hasher.update(before.as_bytes());

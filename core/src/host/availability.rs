@@ -29,7 +29,7 @@ impl AvailabilityForecast {
         let has_share_changed =
             self.available_ppm.abs_diff(earlier.available_ppm) > ALWAYS_PPM / 10;
         has_share_changed
-            || match (self.stretch, earlier.stretch) {
+            || match (self.median_session(), earlier.median_session()) {
                 (None, None) => false,
                 (Some(Span(now)), Some(Span(before))) => now.abs_diff(before) > before / 4,
                 (Some(_), None) | (None, Some(_)) => true,
@@ -40,12 +40,12 @@ impl AvailabilityForecast {
     /// cannot be resumed must also finish before the machine is switched off.
     #[must_use]
     pub fn can_end(&self, run: Span, time_limit: Span, is_resumable: bool) -> bool {
-        if self.available_ppm >= NEARLY_ALWAYS_PPM && self.stretch.is_none() {
+        if self.available_ppm >= NEARLY_ALWAYS_PPM && self.median_session().is_none() {
             return true;
         }
         let needed = u128::from(run.0) * u128::from(ALWAYS_PPM);
         let available = u128::from(time_limit.0) * u128::from(self.available_ppm.min(ALWAYS_PPM));
-        let fits_one_session = self.stretch.is_none_or(|stretch| run <= stretch);
+        let fits_one_session = self.median_session().is_none_or(|session| run <= session);
         needed <= available && (is_resumable || fits_one_session)
     }
 }

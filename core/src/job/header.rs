@@ -15,7 +15,7 @@ impl Job {
             id,
             name,
             units_total: 0,
-            begun_ahead: 0, // units started out of order
+            begun_ahead: 0,
             parts: 0,
             state: JobState::Finished,
             counts: Counts::default(),

@@ -206,7 +206,7 @@ mod tests {
             ["fc00::", "fdff:ffff::1"],
         ];
         for ip in private.as_flattened() {
-            assert_eq!(reach(ip), Some(Reach::Site), "{ip}");
+            assert_eq!(reach(ip), Some(Reach::PRIVATE), "{ip}");
         }
         let public = [
             ["9.255.255.255", "11.0.0.0", "172.15.255.255", "172.32.0.0", "192.167.255.255"],
@@ -214,7 +214,7 @@ mod tests {
             ["223.255.255.255", "2001:200::1", "2001:db8::1", "2003::1", "3fff:ffff::1"],
         ];
         for ip in public.as_flattened() {
-            assert_eq!(reach(ip), Some(Reach::World), "{ip}");
+            assert_eq!(reach(ip), Some(Reach::PUBLIC), "{ip}");
         }
     }
 
@@ -241,8 +241,8 @@ mod tests {
     fn link_reach_follows_the_remote_address() {
         let link_reach = |ip: &str| Reach::of_link(ip.parse().unwrap());
         assert_eq!(link_reach("::ffff:127.0.0.1"), Reach::Machine);
-        assert_eq!(link_reach("::ffff:10.1.2.3"), Reach::Site);
-        assert_eq!(link_reach("fe80::1"), Reach::World);
+        assert_eq!(link_reach("::ffff:10.1.2.3"), Reach::PRIVATE);
+        assert_eq!(link_reach("fe80::1"), Reach::PUBLIC);
         let subnet = |ip: &str| Subnet::of(ip.parse().unwrap());
         assert_eq!(subnet("::ffff:198.51.100.7"), Subnet::V4([198, 51, 100]));
     }

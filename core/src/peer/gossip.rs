@@ -21,6 +21,7 @@ use crate::base::backoff::below;
 use crate::base::digest::Digest;
 use crate::base::key::Key;
 use crate::base::time::{Span, Timestamp};
+use crate::internal::{GossipReceived, NewsMessage};
 
 /// Maximum news items stored.
 pub const NEWS_MAX: usize = 256;
@@ -101,12 +102,11 @@ impl Gossip {
                 self.retry_requests(now, |pending| pending.peer == key)
             }
             Event::Found(news) => self.on_news(&news, None, now, rng),
-            // `Heard` delivers a message from a neighbour.
-            Event::Heard { from, message } => match message {
+            GossipReceived { from, message } => match message {
                 _ if !self.neighbours.contains_key(&from) => Vec::new(),
                 Message::Offer(ids) => self.on_offer(from, ids, now),
                 Message::Want(ids) => self.on_want(from, ids),
-                Message::Tell(news) => self.on_news(&news, Some(from), now, rng), // `Tell`: send
+                NewsMessage(news) => self.on_news(&news, Some(from), now, rng),
             },
         }
     }
@@ -162,7 +162,7 @@ impl Gossip {
             let Some(news) = self.news.get(&id) else { continue };
             // Each item is sent to a neighbour only once, so repeated requests cost nothing.
             if self.neighbours.get_mut(&from).is_some_and(|it| it.insert(id)) {
-                sends.push(Send { to: from, message: Message::Tell(Box::new(news.clone())) });
+                sends.push(Send { to: from, message: NewsMessage(Box::new(news.clone())) });
             }
         }
         sends
@@ -197,7 +197,7 @@ impl Gossip {
             let at = usize::try_from(below(others.len() as u64, rng)).unwrap_or(0);
             let to = others.swap_remove(at);
             self.mark_known(to, id);
-            sends.push(Send { to, message: Message::Tell(Box::new(news.clone())) });
+            sends.push(Send { to, message: NewsMessage(Box::new(news.clone())) });
         }
         sends.extend(others.into_iter().map(|to| Send { to, message: Message::Offer(vec![id]) }));
         sends

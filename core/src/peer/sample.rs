@@ -25,7 +25,7 @@ pub(super) fn sample_records(
         let (address, record) = candidates.swap_remove(index);
         let count: &mut usize = subnets.entry(address.subnet()).or_default();
         *count += 1;
-        if *count <= PER_SUBNET_MAX || address.reach() != Reach::World {
+        if *count <= PER_SUBNET_MAX || address.reach() != Reach::PUBLIC {
             sample.push(record.clone());
         }
     }

@@ -61,7 +61,8 @@ impl Table {
     /// Creates an empty table for the host with `own_key`.
     #[must_use]
     pub fn new(own_key: Key, project: Key) -> Self {
-        let (coordinators, entries) = (BTreeSet::new(), BTreeMap::new());
+        let coordinators = BTreeSet::new();
+        let entries = BTreeMap::new();
         Self { own_key, project, coordinators, entries, limiter: DialLimiter::default() }
     }
 
@@ -132,7 +133,7 @@ impl Table {
     /// The peer's entry, if it is tried.
     fn tried(&self, key: &Key) -> Option<&Entry> {
         let from = Name { key: *key, reach: Reach::Machine };
-        let to = Name { key: *key, reach: Reach::World };
+        let to = Name { key: *key, reach: Reach::PUBLIC };
         self.entries.range(from..=to).map(|(_, entry)| entry).find(|entry| entry.is_tried)
     }
 
@@ -153,7 +154,7 @@ impl Table {
             keys.insert(witness.by);
             subnets.insert(last_dial.address.subnet());
         }
-        let independent = if address.reach() == Reach::World { subnets.len() } else { keys.len() };
+        let independent = if address.reach() == Reach::PUBLIC { subnets.len() } else { keys.len() };
         independent >= 2
     }
 }

@@ -78,7 +78,8 @@ impl Tracker {
     /// and the holders of `blobs_max` blobs.
     #[must_use]
     pub fn new(own_key: Key, project: Key, peers_max: usize, blobs_max: usize) -> Self {
-        let (peers, holders) = (BTreeMap::new(), Holders::new(blobs_max));
+        let peers = BTreeMap::new();
+        let holders = Holders::new(blobs_max);
         Self { own_key, project, peers_max, peers, holders }
     }
 
@@ -100,7 +101,7 @@ impl Tracker {
             return Err(Unregistered::Other);
         }
         if record.reach() < Reach::of_link(remote_ip) {
-            return Err(Unregistered::TooNear);
+            return Err(Unregistered::LOCAL_ADDRESS);
         }
         let name = Name { key: *caller, reach: record.reach() };
         let known = self.peers.get(&name);
@@ -154,7 +155,7 @@ impl Tracker {
         remote_ip: IpAddr,
         now: Timestamp,
     ) -> Result<(), ClaimError> {
-        let is_public = Reach::of_link(remote_ip) == Reach::World;
+        let is_public = Reach::of_link(remote_ip) == Reach::PUBLIC;
         self.holders.claim(blob, key, is_public.then(|| Subnet::of(remote_ip)), now)
     }
 
@@ -181,7 +182,7 @@ impl Tracker {
         rng: &mut impl Rng,
     ) -> Vec<SignedRecord> {
         let visible_records = |key: Key| {
-            let [from, to] = [requester.reach, Reach::World].map(|reach| Name { key, reach });
+            let [from, to] = [requester.reach, Reach::PUBLIC].map(|reach| Name { key, reach });
             self.peers.range(from..=to).map(|(_, peer)| peer)
         };
         let others = hosts.iter().copied().filter(|key| *key != requester.key);
@@ -230,7 +231,7 @@ impl Tracker {
 
 /// The range of a host's entries, one per address scope.
 fn entry_range(key: Key) -> RangeInclusive<Name> {
-    Name { key, reach: Reach::Machine }..=Name { key, reach: Reach::World }
+    Name { key, reach: Reach::Machine }..=Name { key, reach: Reach::PUBLIC }
 }
 
 /// The record's addresses that have the caller's IP address and no recent witness.

@@ -1,7 +1,8 @@
 //! The guarantee that a job's verification gives, and the assumptions behind it.
 
+use crate::internal::AchievedBound;
 use crate::job::policy::Policy;
-use crate::trust::{Confidence, Reached};
+use crate::trust::Confidence;
 
 /// A receipt's claim, and the assumptions under which it holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,7 +18,7 @@ pub struct Assurance {
 impl Assurance {
     /// Derives the guarantee from the job's audits if it has a confidence, or else from its quorum.
     #[must_use]
-    pub fn new(policy: &Policy, reached: Option<&Reached>) -> Self {
+    pub fn new(policy: &Policy, reached: Option<&AchievedBound>) -> Self {
         match reached {
             Some(reached) => Self::from_audits(reached),
             None => Self::from_quorum(policy.quorum),
@@ -25,11 +26,11 @@ impl Assurance {
     }
 
     #[doc(hidden)]
-    pub fn of(policy: &Policy, reached: Option<&Reached>) -> Self {
+    pub fn of(policy: &Policy, reached: Option<&AchievedBound>) -> Self {
         Self::new(policy, reached)
     }
 
-    fn from_audits(reached: &Reached) -> Self {
+    fn from_audits(reached: &AchievedBound) -> Self {
         let Confidence { hostile_ppm, colluding_ppm, .. } = reached.confidence;
         let hostile = Confidence::percent(hostile_ppm);
         let colluding = Confidence::percent(colluding_ppm);

@@ -2,11 +2,11 @@
 
 use std::fmt;
 
-use crate::api::reply::Roster;
 use crate::base::id::HostId;
 use crate::base::limits::PAGE_MAX;
 use crate::base::plural::counted;
 use crate::host::Host;
+use crate::internal::HostList;
 use crate::job::Job;
 use crate::store::{Store, StoreError};
 use crate::unit::WorkUnit;
@@ -36,12 +36,12 @@ impl Candidates {
     /// Without a roster, counts all stored hosts.
     pub(super) fn count(
         store: &dyn Store,
-        roster: Option<&Roster>,
+        roster: Option<&HostList>,
         job: &Job,
         unit: Option<&WorkUnit>,
     ) -> Result<Self, StoreError> {
         let mut candidates = Self::default();
-        let Some(Roster { connected, absent }) = roster else {
+        let Some(HostList { connected, absent }) = roster else {
             let mut page = store.hosts(None, PAGE_MAX)?;
             while let Some(last) = page.last().filter(|_| candidates.eligible < ELIGIBLE_MAX) {
                 page.iter().for_each(|host| candidates.add(host, job, unit));

@@ -7,12 +7,13 @@ use crate::base::id::{HostId, JobId, UnitId};
 use crate::base::limits::PAGE_MAX;
 use crate::base::plural::listed;
 use crate::host::Host;
+use crate::internal::ActiveDispute;
 use crate::store::{Store, StoreError};
 use crate::trust::bisect::{Finding, Next};
-use crate::unit::dispute::{Dispute, UnderWay};
+use crate::unit::dispute::Dispute;
 
 /// Describes the current stage of an active dispute.
-pub(super) fn describe_active(unit: UnitId, dispute: &UnderWay) -> String {
+pub(super) fn describe_active(unit: UnitId, dispute: &ActiveDispute) -> String {
     let [first, second] = dispute.parties.map(|party| party.host);
     let intro = format!("unit {unit} is disputed: hosts {first} and {second} disagree");
     match dispute.bisection.next() {
@@ -32,8 +33,8 @@ pub(super) fn describe_findings(dispute: &Dispute, host: Option<HostId>) -> Stri
         for (party, finding) in findings.filter(|(party, _)| host.is_none_or(|id| id == *party)) {
             let step = format!("step {} of unit {}", ended.call, dispute.unit);
             text += &match finding {
-                Finding::Stands => continue, // not proved wrong
-                Finding::Silent => format!("; host {party} did not recompute {step} when asked"),
+                Finding::NOT_REFUTED => continue,
+                Finding::TIMED_OUT => format!("; host {party} did not recompute {step} when asked"),
                 Finding::Contradicted => {
                     format!("; host {party} gave inconsistent results for {step}")
                 }

@@ -43,7 +43,8 @@ impl Disputes {
     /// # Errors
     /// If the store fails.
     pub fn load(store: &dyn Store, job: JobId) -> Result<Self, StoreError> {
-        let (mut disputes, mut refutations) = (Self::default(), Refutations::default());
+        let mut disputes = Self::default();
+        let mut refutations = Refutations::default();
         let mut after = job.0.checked_sub(1).map(|previous| JobId(previous).unit(u32::MAX));
         loop {
             let page = store.disputes(after, PAGE_MAX)?;
@@ -73,7 +74,7 @@ impl Disputes {
 fn is_wrong(finding: Finding) -> bool {
     match finding {
         Finding::Contradicted | Finding::Refuted => true,
-        Finding::Stands | Finding::Silent => false, // `Stands`: not proved wrong
+        Finding::NOT_REFUTED | Finding::TIMED_OUT => false,
     }
 }
 

@@ -23,7 +23,7 @@ pub(super) fn load_job(
 /// # Errors
 /// If the store fails.
 pub fn jobs_reusing(store: &dyn Store) -> Result<Vec<(JobId, ReuseCursor)>, StoreError> {
-    // `jobs_swept` lists the jobs that are being cancelled, retried or deleted.
-    let jobs = store.jobs_open(JOBS_OPEN_MAX)?.into_iter().chain(store.jobs_swept(JOBS_OPEN_MAX)?);
+    let jobs =
+        store.jobs_open(JOBS_OPEN_MAX)?.into_iter().chain(store.jobs_being_swept(JOBS_OPEN_MAX)?);
     Ok(jobs.filter_map(|job| Some((job.id, job.reusing?))).collect())
 }

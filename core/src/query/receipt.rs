@@ -7,9 +7,10 @@ use super::Disputes;
 use crate::base::id::{HostId, JobId, VolunteerId};
 use crate::base::limits::{ISAS_MAX, PAGE_MAX, VOUCHERS_MAX};
 use crate::base::plural::{counted, hosts, units};
+use crate::internal::{AchievedBound, Contributor};
 use crate::job::{Counts, Job, Tally};
-use crate::store::{Store, StoreError, Voucher};
-use crate::trust::{Confidence, Reached};
+use crate::store::{Store, StoreError};
+use crate::trust::Confidence;
 
 /// A summary of how a job's results were verified.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,7 +22,7 @@ pub struct Receipt {
     /// The number of different volunteers that had to agree. Ignored if `reached` is set.
     pub quorum: u8,
     /// For a job with a confidence: the error bound that its audits achieved.
-    pub reached: Option<Reached>,
+    pub reached: Option<AchievedBound>,
     /// The number of units in each state.
     pub counts: Counts,
     /// Done units that were computed for another job. `tally` and `vouchers` exclude them.
@@ -32,7 +33,7 @@ pub struct Receipt {
     pub disputes: Disputes,
     /// The hosts with valid replicas, ordered by id, at most [`VOUCHERS_MAX`]. Suspended hosts are
     /// excluded, because no result depends on them.
-    pub vouchers: Vec<Voucher>,
+    pub vouchers: Vec<Contributor>,
     /// The number of different volunteers that own these hosts.
     pub volunteers: usize,
     /// The instruction sets that these hosts currently report, at most [`ISAS_MAX`]. More than one
@@ -83,7 +84,7 @@ impl fmt::Display for Receipt {
         if self.disputes.settled > 0 {
             write!(f, "; {}", self.disputes)?;
         }
-        let hosts = hosts(self.vouchers.len());
+        let hosts = hosts(self.contributors().len());
         let volunteers = counted(self.volunteers, "volunteer");
         write!(f, "; computed by {hosts} belonging to {volunteers}")?;
         let isas: Vec<&str> = self.isas.iter().map(String::as_str).collect();
@@ -92,17 +93,18 @@ impl fmt::Display for Receipt {
 }
 
 pub(super) fn build(store: &dyn Store, job: Job) -> Result<Receipt, StoreError> {
-    let (mut vouchers, mut isas) = (Vec::new(), BTreeSet::new());
-    for voucher in store.vouchers(job.id, VOUCHERS_MAX)? {
-        let Some(host) = store.host(voucher.host)?.filter(|host| !host.is_suspended()) else {
+    let mut contributors = Vec::new();
+    let mut isas = BTreeSet::new();
+    for contributor in store.contributors(job.id, VOUCHERS_MAX)? {
+        let Some(host) = store.host(contributor.host)?.filter(|host| !host.is_suspended()) else {
             continue;
         };
-        vouchers.push(voucher);
+        contributors.push(contributor);
         if isas.len() < ISAS_MAX {
             isas.insert(host.capabilities.isa.clone());
         }
     }
-    let volunteers: BTreeSet<VolunteerId> = vouchers.iter().map(|v| v.volunteer).collect();
+    let volunteers: BTreeSet<VolunteerId> = contributors.iter().map(|v| v.volunteer).collect();
     let bound = job.policy.confidence.map(|it| error_bound(store, job.id, it)).transpose()?;
     Ok(Receipt {
         counts: job.visible_counts(),
@@ -114,7 +116,7 @@ pub(super) fn build(store: &dyn Store, job: Job) -> Result<Receipt, StoreError> 
         reused: job.reused,
         tally: job.tally,
         volunteers: volunteers.len(),
-        vouchers,
+        vouchers: contributors,
         isas,
     })
 }
@@ -124,11 +126,12 @@ fn error_bound(
     store: &dyn Store,
     job: JobId,
     confidence: Confidence,
-) -> Result<Reached, StoreError> {
-    let (mut bound, mut after) = (Reached::nothing(confidence), HostId(0));
+) -> Result<AchievedBound, StoreError> {
+    let mut bound = AchievedBound::nothing(confidence);
+    let mut after = HostId(0);
     loop {
-        let stats = store.parts(job, after, PAGE_MAX)?;
-        bound = stats.iter().fold(bound, Reached::and);
+        let stats = store.job_stats(job, after, PAGE_MAX)?;
+        bound = stats.iter().fold(bound, AchievedBound::and);
         match stats.last() {
             Some(last) if stats.len() == PAGE_MAX => after = last.host,
             Some(_) | None => return Ok(bound),

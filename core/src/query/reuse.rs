@@ -118,9 +118,10 @@ impl Finder {
             if let Entry::Vacant(new) = self.hosts.entry(replica.host) {
                 let missing = || StoreError::Missing { what: format!("host {}", replica.host) };
                 let host = store.host(replica.host)?.ok_or_else(missing)?;
-                new.insert((host.standing.life, host.capabilities.is_browser()));
+                new.insert((host.epoch(), host.capabilities.is_browser()));
             }
-            tainted.extend((self.hosts[&replica.host].0 != replica.life).then_some(replica.chain));
+            tainted
+                .extend((self.hosts[&replica.host].0 != replica.epoch()).then_some(replica.chain));
         }
         Ok(unit.copy_as(id, job, &tainted).map(|copy| (copy, job.id)))
     }
@@ -140,7 +141,8 @@ impl Finder {
         if !is_verified || !job.suits_browsers && copy.hosts().any(|host| self.hosts[&host].1) {
             return Err(Miss::Assurance);
         }
-        let (raised, memory_bytes) = (copy.raised_limits(), job.reuse.memory_bytes);
+        let raised = copy.raised_limits();
+        let memory_bytes = job.reuse.memory_bytes;
         let is_same_memory =
             [Some(source.reuse.memory_bytes), raised.memory_bytes].contains(&Some(memory_bytes));
         let outputs = copy.canonical().into_iter().flat_map(Replica::outputs);
@@ -213,7 +215,8 @@ impl Indexer {
     }
 
     fn entry(&self, unit: &WorkUnit) -> Option<IndexEntry> {
-        let (index, dependencies) = (unit.id.index, self.manifest.dependencies());
+        let index = unit.id.index;
+        let dependencies = self.manifest.dependencies();
         unit.canonical()?;
         let seed = match unit.ignores_seed(&self.job) {
             true => None,
@@ -227,7 +230,8 @@ impl Indexer {
         };
         let inputs =
             if dependencies.is_named() { unit.inputs() } else { unit.inputs().map(with_paths) };
-        let (scope, fingerprint) = (self.job.reuse.scope?, self.manifest.fingerprint(index));
+        let scope = self.job.reuse.scope?;
+        let fingerprint = self.manifest.fingerprint(index);
         let key = Computation { scope, fingerprint, inputs }.key(seed);
         Some(IndexEntry { key, unit: unit.id, inputs: unit.inputs() })
     }

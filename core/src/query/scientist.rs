@@ -30,7 +30,7 @@ pub fn units_in_progress<'a>(jobs: impl IntoIterator<Item = &'a Job>) -> u32 {
 /// # Errors
 /// If the store fails.
 pub fn storage_wait(store: &dyn Store, account: &Account) -> Result<Option<Wait>, StoreError> {
-    let Some(max) = account.terms.stored_bytes_max else { return Ok(None) }; // `terms`: the quota
+    let Some(max) = account.quota().stored_bytes_max else { return Ok(None) };
     let held = store.stored_bytes(&account.key)?;
     Ok((held > max).then_some(Wait::Stored { held, max }))
 }
@@ -41,7 +41,7 @@ pub fn storage_wait(store: &dyn Store, account: &Account) -> Result<Option<Wait>
 /// If the store fails.
 pub fn quota_wait(store: &dyn Store, job: &Job, open: &[Job]) -> Result<Option<Wait>, StoreError> {
     let Some(account) = store.account(&job.submitter)? else { return Ok(None) };
-    let units_max = account.terms.units_max.filter(|_| job.counts.waiting > 0);
+    let units_max = account.quota().units_max.filter(|_| job.counts.waiting > 0);
     match (storage_wait(store, &account)?, units_max) {
         (None, Some(max)) => {
             let jobs = open.iter().filter(|other| other.submitter == job.submitter);

@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Disputes;
 use crate::base::id::{HostId, JobId, VolunteerId};
+use crate::internal::AchievedBound;
 use crate::job::{Counts, Tally};
+use crate::trust::Confidence;
 use crate::trust::job_stats::HostJobStats;
-use crate::trust::{Confidence, Reached};
 use crate::unit::replica::{Replica, Verdict};
 use crate::unit::results::{Results, UnitInputs, is_kept};
 use crate::unit::{UnitState, WorkUnit};
@@ -84,9 +85,11 @@ impl Survey {
         self.tally.reopened = self.tally.reopened.saturating_add(unit.reopened.into());
         unit.attempts().for_each(|replica| self.add_replica(replica));
         if let Some(host) = unit.attributed_host() {
-            let stats =
-                self.parts.entry(host).or_insert_with(|| HostJobStats::new(unit.id.job, host));
-            *stats = stats.with(unit.test);
+            let stats = self
+                .host_stats_mut()
+                .entry(host)
+                .or_insert_with(|| HostJobStats::new(unit.id.job, host));
+            *stats = stats.with(unit.check());
         }
         if let Some(canonical) = unit.canonical() {
             let is_valid = |replica: &&Replica| replica.verdict() == Some(Verdict::Valid);
@@ -117,15 +120,16 @@ impl Survey {
         };
         *counter = counter.saturating_add(1);
         let empty = HostVerdicts { volunteer: replica.volunteer, valid: 0, invalid: 0 };
-        let verdicts = self.voices.entry(replica.host).or_insert(empty);
+        let verdicts = self.verdicts_mut().entry(replica.host).or_insert(empty);
         let counter = if is_valid { &mut verdicts.valid } else { &mut verdicts.invalid };
         *counter = counter.saturating_add(1);
     }
 
     /// The error bound that the audits achieved for the requested confidence.
     #[must_use]
-    pub fn reached(&self, confidence: Confidence) -> Reached {
-        let bound = self.parts.values().fold(Reached::nothing(confidence), Reached::and);
+    pub fn reached(&self, confidence: Confidence) -> AchievedBound {
+        let bound =
+            self.host_stats().values().fold(AchievedBound::nothing(confidence), AchievedBound::and);
         bound.with_reused(!self.reused.is_empty())
     }
 }

@@ -4,13 +4,14 @@ use super::candidates::Candidates;
 use super::jobs::load_job;
 use super::{Disputes, dispute_text, has_unstarted, inputs, quota_wait, workflow};
 use crate::api::refusal::Refusal;
-use crate::api::reply::{Idle, Roster};
+use crate::api::reply::Idle;
 use crate::base::id::{HostId, JobId, UnitId};
 use crate::base::limits::{JOBS_OPEN_MAX, LEASES_PER_HOST_MAX};
 use crate::base::plural::{counted, listed, units};
 use crate::base::time::{Span, Timestamp};
 use crate::host::errors::one_line;
 use crate::host::{Decided, Host};
+use crate::internal::HostList;
 use crate::job::order::Order;
 use crate::job::{Job, JobState};
 use crate::schedule::forecast::Wait;
@@ -40,7 +41,7 @@ type Explanation = Result<Result<String, Refusal>, StoreError>;
 pub(super) fn explain(
     store: &dyn Store,
     subject: Subject,
-    roster: Option<&Roster>,
+    roster: Option<&HostList>,
     now: Timestamp,
 ) -> Explanation {
     match subject {
@@ -87,8 +88,10 @@ fn explain_workflow(store: &dyn Store, job: &Job) -> Result<String, StoreError> 
 }
 
 fn explain_job(job: &Job) -> String {
-    let (id, counts) = (job.id, job.visible_counts());
-    let (done, failed) = (units(counts.done), counts.failed);
+    let id = job.id;
+    let counts = job.visible_counts();
+    let done = units(counts.done);
+    let failed = counts.failed;
     match job.state {
         JobState::Open if job.workflow.deferral.is_some() => {
             format!("job {id} has no units yet: they depend on the results of earlier stages")
@@ -116,7 +119,8 @@ fn explain_job(job: &Job) -> String {
         }
         JobState::Open => {
             let started = counts.open + counts.validated;
-            let (waiting, ended) = (counts.waiting, counts.ended());
+            let waiting = counts.waiting;
+            let ended = counts.ended();
             let is_dependent = job.workflow.is_dependent || !job.workflow.stages.is_empty();
             let needs = if is_dependent { "inputs or a host" } else { "a host" };
             format!(
@@ -143,7 +147,7 @@ fn skipped(job: &Job) -> String {
 
 fn explain_unit(
     store: &dyn Store,
-    roster: Option<&Roster>,
+    roster: Option<&HostList>,
     id: UnitId,
     now: Timestamp,
 ) -> Explanation {
@@ -172,8 +176,7 @@ fn explain_unit(
         return inputs::explain_blocked(store, id).map(Ok);
     }
     let unit = unit.filter(|unit| !unit.is_waiting());
-    // `turn` is the unit's audit assignment.
-    let needs_host = unit.as_ref().is_none_or(|it| it.ready_at.is_some() || it.turn.is_some());
+    let needs_host = unit.as_ref().is_none_or(|it| it.ready_at.is_some() || it.audit().is_some());
     if let Some(wait) = Wait::for_paused_job(&job).filter(|_| needs_host) {
         return Ok(Ok(format!("unit {id} is waiting: {wait}")));
     }
@@ -193,7 +196,7 @@ fn explain_unit(
 
 fn explain_unstarted(
     store: &dyn Store,
-    roster: Option<&Roster>,
+    roster: Option<&HostList>,
     job: &Job,
     id: UnitId,
 ) -> Result<String, StoreError> {
@@ -213,7 +216,7 @@ fn explain_unstarted(
 
 fn explain_started(
     store: &dyn Store,
-    roster: Option<&Roster>,
+    roster: Option<&HostList>,
     job: &Job,
     unit: &WorkUnit,
     now: Timestamp,
@@ -244,7 +247,7 @@ fn explain_started(
 
 fn explain_open(
     store: &dyn Store,
-    roster: Option<&Roster>,
+    roster: Option<&HostList>,
     job: &Job,
     unit: &WorkUnit,
     now: Timestamp,
@@ -253,7 +256,7 @@ fn explain_open(
     if matches!(job.state, JobState::Cancelling { .. } | JobState::Cancelled) {
         return Ok(format!("unit {id} is being stopped because its job was cancelled"));
     }
-    if let Some(audit) = unit.turn {
+    if let Some(audit) = unit.audit() {
         let timeout = audit.draw_at.since(now);
         return Ok(match audit.host {
             Some(host) => format!("unit {id} awaits an audit by host {host}, due in {timeout}"),
@@ -284,8 +287,7 @@ fn explain_open(
 
 /// A clause naming the host that assigned the unit to itself, or an empty string.
 fn self_assignment(unit: &WorkUnit) -> String {
-    // `sealed` is the commitment hash of a self-assigned replica.
-    let replica = unit.replicas.iter().find(|replica| replica.sealed.is_some());
+    let replica = unit.replicas.iter().find(|replica| replica.commitment().is_some());
     replica.map_or_else(String::new, |replica| {
         format!("; host {} chose this unit itself during a coordinator outage", replica.host)
     })
@@ -368,10 +370,9 @@ fn idle_reason(store: &dyn Store, host: &Host, now: Timestamp) -> Result<Option<
                 let misfit =
                     ready.iter().find_map(|it| it.raised_limits().fits(&host.capabilities).err());
                 let reason = misfit.map_or(Idle::NothingLeft, Idle::NothingFits);
-                // `Bounded` means that the quota of started units is reached.
-                idle = if wait.is_some() { Idle::Bounded } else { reason };
+                idle = if wait.is_some() { Idle::AT_QUOTA } else { reason };
             }
         }
     }
-    Ok(Some(if idle == Idle::NoJobs && !jobs.is_empty() { Idle::Held } else { idle }))
+    Ok(Some(if idle == Idle::NoJobs && !jobs.is_empty() { Idle::JOBS_ON_HOLD } else { idle }))
 }

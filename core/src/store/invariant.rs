@@ -62,7 +62,8 @@ pub fn check(store: &dyn Store) -> Result<(), Violation> {
 /// # Errors
 /// The first violated invariant.
 pub fn check_step(before: &dyn Store, after: &dyn Store) -> Result<(), Violation> {
-    let (before, after) = (read(before)?, read(after)?);
+    let before = read(before)?;
+    let after = read(after)?;
     let units: BTreeMap<_, _> = after.units.iter().map(|unit| (unit.id, unit)).collect();
     for old in &before.units {
         let new = units.get(&old.id);
@@ -165,14 +166,14 @@ fn check_counts<'a>(job: &Job, units: impl Iterator<Item = &'a WorkUnit>) -> Res
 
 /// `begun_ahead` equals the number of units that started ahead of the order.
 fn check_ahead<'a>(job: &Job, units: impl Iterator<Item = &'a WorkUnit>) -> Result<(), Violation> {
-    if job.begun_ahead == 0 {
+    if job.started_ahead() == 0 {
         // `check_counts` already compares the number of started units with the rows.
         return Ok(());
     }
     let started = 0..job.order_at();
     let started: BTreeSet<u32> = started.map(|nth| job.order.index(nth, job.units_total)).collect();
     let ahead = units.filter(|unit| !started.contains(&unit.id.index)).count();
-    let is_counted = usize::try_from(job.begun_ahead) == Ok(ahead);
+    let is_counted = usize::try_from(job.started_ahead()) == Ok(ahead);
     let is_settled = !job.is_cancelled() && job.sweep_next().is_none();
     ensure!(is_counted || !is_settled, "job {}: {ahead} units ahead", job.id)
 }

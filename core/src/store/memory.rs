@@ -22,6 +22,7 @@ use crate::base::time::Timestamp;
 use crate::credit::ledger::LedgerRow;
 use crate::host::Host;
 use crate::host::volunteer::Volunteer;
+use crate::internal::{AppendAuditLog, PutHostJobStats, RecordVote};
 use crate::job::requirement::Capabilities;
 use crate::job::result_index::IndexEntry;
 use crate::job::workflow::{Links, Update};
@@ -37,7 +38,7 @@ pub struct MemoryStore {
     jobs_by_manifest: BTreeSet<(Digest, JobId)>,
     jobs_open: BTreeSet<JobId>,
     jobs_settling: BTreeSet<JobId>,
-    jobs_swept: BTreeSet<JobId>,
+    jobs_being_swept: BTreeSet<JobId>,
     links: BTreeMap<JobId, Arc<Links>>,
     updates: VecDeque<Update>,
     results: BTreeMap<(Digest, UnitId), IndexEntry>,
@@ -105,7 +106,8 @@ impl MemoryStore {
             Write::PutUnit(unit) => self.put_unit(unit),
             Write::PutHost(host) => self.put_host(*host),
             Write::PutVolunteer(volunteer) => {
-                let (id, name) = (volunteer.id, volunteer.name.clone());
+                let id = volunteer.id;
+                let name = volunteer.name.clone();
                 let old = self.volunteers.insert(id, Box::new(volunteer));
                 if let Some(old) = old.and_then(|old| old.name) {
                     self.volunteers_by_name.remove(&old);
@@ -122,15 +124,15 @@ impl MemoryStore {
             Write::PutAccount(account) => {
                 self.accounts.insert(account.key, account);
             }
-            Write::PutPart(stats) => {
+            PutHostJobStats(stats) => {
                 self.job_stats.insert((stats.job, stats.host), stats);
             }
             Write::PutDispute(dispute) => self.disputes.put(*dispute),
             Write::AppendLedger(row) => self.ledger.push(row),
-            Write::Vouch { host, unit } => {
+            RecordVote { host, unit } => {
                 self.votes.insert((host, unit));
             }
-            Write::KeepAct(entry) => {
+            AppendAuditLog(entry) => {
                 self.audit_log.insert(entry.number, entry);
             }
             Write::KeepEvidence { host, of: evidence } => {
@@ -142,7 +144,7 @@ impl MemoryStore {
     fn put_job(&mut self, job: Job) {
         self.jobs_open.remove(&job.id);
         self.jobs_settling.remove(&job.id);
-        self.jobs_swept.remove(&job.id);
+        self.jobs_being_swept.remove(&job.id);
         match job.state {
             JobState::Open => {
                 self.jobs_open.insert(job.id);
@@ -151,7 +153,7 @@ impl MemoryStore {
                 self.jobs_settling.insert(job.id);
             }
             JobState::Cancelling { .. } | JobState::Retrying { .. } => {
-                self.jobs_swept.insert(job.id);
+                self.jobs_being_swept.insert(job.id);
             }
             JobState::Cancelled | JobState::Finished => {}
         }
@@ -168,12 +170,11 @@ impl MemoryStore {
             self.units_ready.insert(unit.id, ready_at);
             self.units_by_ready_at.insert((ready_at, unit.id));
         }
-        // `turn` is the unit's audit assignment.
-        if let Some(audit) = self.units.get(&unit.id).and_then(|unit| unit.turn) {
+        if let Some(audit) = self.units.get(&unit.id).and_then(|unit| unit.audit()) {
             self.units_by_draw_at.remove(&(audit.draw_at, unit.id));
             audit.host.map(|host| self.units_by_auditor.remove(&(host, unit.id)));
         }
-        if let Some(audit) = unit.turn {
+        if let Some(audit) = unit.audit() {
             self.units_by_draw_at.insert((audit.draw_at, unit.id));
             audit.host.map(|host| self.units_by_auditor.insert((host, unit.id)));
         }
@@ -193,8 +194,10 @@ impl MemoryStore {
     fn put_host(&mut self, mut host: Host) {
         host.leases.shrink_to_fit();
         host.capabilities = self.intern(host.capabilities);
-        let (id, key, deadline_at) = (host.id, host.key, host.next_deadline_at());
-        let compared = host.standing.compared; // `standing`: trust record
+        let id = host.id;
+        let key = host.key;
+        let deadline_at = host.next_deadline_at();
+        let compared = host.trust().compared;
         let old = self.hosts.insert(id, Arc::new(host));
         let old_deadline_at = old.as_ref().and_then(|old| old.next_deadline_at());
         if let Some(at) = old_deadline_at.filter(|at| Some(*at) != deadline_at) {
@@ -203,7 +206,7 @@ impl MemoryStore {
         if let Some(at) = deadline_at.filter(|at| Some(*at) != old_deadline_at) {
             self.hosts_by_deadline_at.insert((at, id));
         }
-        let old_compared = old.as_ref().map_or(0, |old| old.standing.compared);
+        let old_compared = old.as_ref().map_or(0, |old| old.trust().compared);
         if old_compared != compared {
             self.hosts_by_compared.remove(&(old_compared, id));
             if compared > 0 {

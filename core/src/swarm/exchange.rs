@@ -19,6 +19,7 @@ use super::pieces::Pieces;
 use super::super_seed::SuperSeeder;
 use super::{UPLOADS_MAX, WANTS_MAX};
 use crate::base::time::Timestamp;
+use crate::internal::SendMessage;
 
 /// One host's state machine for downloading and uploading one blob. See `SWARM.md`.
 #[derive(Debug)]
@@ -65,7 +66,7 @@ struct Cx<'a, R: Rng> {
 
 impl<R: Rng> Cx<'_, R> {
     fn send(&mut self, peer: PeerId, message: Message) {
-        self.effects.push(Effect::Tell { peer, message }); // `Tell`: sends a message
+        self.effects.push(SendMessage { peer, message });
     }
 }
 

@@ -5,6 +5,7 @@
 
 use super::dispute::{Opinion, opinion};
 use crate::base::digest::Digest;
+use crate::internal::LeadReached;
 use crate::trust::statement::Class;
 
 /// The state of a run after a given number of steps. All honest hosts report the same value.
@@ -101,14 +102,17 @@ impl Bisection {
     pub fn record_responses(&mut self, responses: [Option<Moment>; 2]) -> Option<[Finding; 2]> {
         let Next::Ask { calls } = self.next() else { return None };
         let findings = [0, 1].map(|party| self.check_response(party, calls, responses[party]));
-        if findings != [Finding::Stands; 2] {
+        if findings != [Finding::NOT_REFUTED; 2] {
             return Some(findings);
         }
         match responses {
             [Some(Moment::Running(first)), Some(Moment::Running(second))] if first == second => {
                 (self.agreed_at, self.agreed) = (calls, Some(first));
             }
-            _ => (self.differ_at, self.said) = (calls, responses),
+            _ => {
+                self.differ_at = calls;
+                self.set_responses(responses);
+            }
         }
         None
     }
@@ -121,14 +125,14 @@ impl Bisection {
         judges: impl IntoIterator<Item = Moment>,
         lead: u8,
     ) -> Option<[Finding; 2]> {
-        let Opinion::Settled(moment) = opinion(judges, lead) else { return None };
+        let LeadReached(moment) = opinion(judges, lead) else { return None };
         Some([0, 1].map(|party| {
-            let agrees = match (self.said[party], moment) {
+            let agrees = match (self.responses()[party], moment) {
                 (Some(response), _) => response == moment,
                 (None, Moment::Ended(class)) => class == self.claims[party].class,
                 (None, Moment::Running(_)) => true,
             };
-            if agrees { Finding::Stands } else { Finding::Refuted }
+            if agrees { Finding::NOT_REFUTED } else { Finding::Refuted }
         }))
     }
 
@@ -138,7 +142,7 @@ impl Bisection {
         match opinion(judges.iter().copied(), lead) {
             Opinion::Silent | Opinion::Agreed(_) => usize::from(lead).saturating_sub(judges.len()),
             Opinion::Split { missing } => missing,
-            Opinion::Settled(_) => 0,
+            LeadReached(_) => 0,
         }
     }
 
@@ -146,17 +150,17 @@ impl Bisection {
     fn check_response(&self, party: usize, calls: u64, response: Option<Moment>) -> Finding {
         let claim = &self.claims[party];
         let is_consistent = match response {
-            None => return Finding::Silent,
+            None => return Finding::TIMED_OUT,
             Some(Moment::Running(state)) => {
-                claim.told.is_none_or(|(at, hash)| at != calls || hash == state)
+                claim.reported_state().is_none_or(|(at, hash)| at != calls || hash == state)
             }
             Some(Moment::Ended(class)) => {
-                let ran_later = matches!(self.said[party], Some(Moment::Running(_)));
-                let checkpointed_later = claim.told.is_some_and(|(at, _)| at >= calls);
+                let ran_later = matches!(self.responses()[party], Some(Moment::Running(_)));
+                let checkpointed_later = claim.reported_state().is_some_and(|(at, _)| at >= calls);
                 class == claim.class && !ran_later && !checkpointed_later
             }
         };
-        if is_consistent { Finding::Stands } else { Finding::Contradicted }
+        if is_consistent { Finding::NOT_REFUTED } else { Finding::Contradicted }
     }
 }
 

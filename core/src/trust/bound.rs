@@ -40,7 +40,7 @@ impl Reached {
     /// have been done by the least audited hosts.
     #[must_use]
     pub fn and(self, stats: &HostJobStats) -> Self {
-        let accepted = u64::from(stats.believed);
+        let accepted = u64::from(stats.accepted());
         if accepted == 0 {
             return self;
         }
@@ -52,7 +52,7 @@ impl Reached {
         let error_ppb = u64::try_from(hostile.div_ceil(1_000 * results)).unwrap_or(PPB).min(PPB);
         Self {
             confidence: self.confidence,
-            believed: self.believed.saturating_add(accepted),
+            believed: self.accepted().saturating_add(accepted),
             audited: self.audited.saturating_add(audited),
             error_ppb: self.error_ppb.max(error_ppb),
         }
@@ -78,8 +78,8 @@ mod tests {
         Confidence { error_ppb: 1_000_000, hostile_ppm: 200_000, colluding_ppm: 200_000 };
 
     fn reached(hosts: &[(u32, u32)]) -> Reached {
-        let stats = |(believed, audited)| HostJobStats {
-            believed,
+        let stats = |(accepted, audited)| HostJobStats {
+            believed: accepted,
             audited,
             ..HostJobStats::new(JobId(1), HostId(1))
         };
@@ -123,10 +123,11 @@ mod tests {
 
     #[test]
     fn worst_host_determines_bound() {
-        let (good, bad) = ((1_000, 93), (1_000, 9));
+        let good = (1_000, 93);
+        let bad = (1_000, 9);
         let both = reached(&[good, bad, (0, 0)]);
         assert_eq!(both.error_ppb, reached(&[bad]).error_ppb);
-        assert_eq!((both.believed, both.audited), (2_000, 102));
+        assert_eq!((both.accepted(), both.audited), (2_000, 102));
         assert_eq!(reached(&[]), Reached::nothing(REQUESTED));
     }
 

@@ -32,7 +32,7 @@ impl Commitment {
     /// Whether the commitment was created from this result and salt.
     #[must_use]
     pub fn opens_to(&self, class: Class, salt: &Salt) -> bool {
-        seal(&self.manifest, self.unit, &self.host, class, salt) == self.sealed
+        seal(&self.manifest, self.unit, &self.host, class, salt) == self.result_hash()
     }
 
     /// The digest that the host signs.
@@ -41,7 +41,7 @@ impl Commitment {
         let mut hasher = blake3::Hasher::new();
         hasher.update(b"manyhands commitment v1\0").update(self.manifest.as_bytes());
         hasher.update(&self.unit.to_le_bytes()).update(self.host.as_bytes());
-        hasher.update(self.sealed.as_bytes());
+        hasher.update(self.result_hash().as_bytes());
         Digest(hasher.finalize().into())
     }
 }

@@ -89,7 +89,7 @@ impl HostJobStats {
     /// The number of unsampled results, from which audits are drawn.
     #[must_use]
     pub fn unsampled(&self) -> u32 {
-        counter::minus(self.believed, self.sampled)
+        counter::minus(self.accepted(), self.sampled)
     }
 
     /// Adds a result that was verified by `test`.
@@ -106,7 +106,7 @@ impl HostJobStats {
 
     fn adjust(self, test: Test, operation: impl Fn(u32, u32) -> u32) -> Self {
         Self {
-            believed: operation(self.believed, 1),
+            believed: operation(self.accepted(), 1),
             sampled: operation(self.sampled, u32::from(test.is_immediate())),
             audited: operation(self.audited, u32::from(test == Test::Audit)),
             ..self

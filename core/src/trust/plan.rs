@@ -48,7 +48,8 @@ impl Plan {
     pub fn new(confidence: &Confidence) -> Self {
         let Confidence { error_ppb, hostile_ppm, colluding_ppm } = *confidence;
         let accomplice_ppm = accomplice_ppm(colluding_ppm);
-        let (hostile, accomplice) = (u128::from(hostile_ppm), u128::from(accomplice_ppm));
+        let hostile = u128::from(hostile_ppm);
+        let accomplice = u128::from(accomplice_ppm);
         let honest = u128::from(PPM).saturating_sub(accomplice);
         let error = u128::from(error_ppb.max(1));
         // h / (e (1 - v)(1 - q) error), where q is the share of disputes that are lost.
@@ -106,9 +107,8 @@ impl Plan {
         let unsampled_bound =
             lies_left_ppm(self.accomplice_ppm, stats.unsampled().into(), stats.audited.into());
         // Even if every result was checked, an accomplice may have confirmed a lie.
-        // `believed` counts the host's accepted results.
         let accomplice_bound =
-            u64::from(self.accomplice_ppm).min(u64::from(stats.believed) * u64::from(PPM));
+            u64::from(self.accomplice_ppm).min(u64::from(stats.accepted()) * u64::from(PPM));
         unsampled_bound.max(accomplice_bound)
     }
 }
@@ -145,7 +145,8 @@ fn accomplice_ppm(colluding_ppm: u32) -> u32 {
 /// r^n)`, where `r = c / (1 - c)`.
 fn lead(colluding_ppm: u32) -> u8 {
     let honest = PPM.saturating_sub(colluding_ppm);
-    let (mut lead, mut odds_ppm) = (0_u8, u64::from(PPM));
+    let mut lead = 0_u8;
+    let mut odds_ppm = u64::from(PPM);
     loop {
         lead = lead.saturating_add(1);
         odds_ppm = (odds_ppm * u64::from(colluding_ppm)).div_ceil(u64::from(honest.max(1)));
@@ -221,7 +222,7 @@ mod tests {
                 let survival = 1.0 - rate * (1.0 - f64::from(colluding) / 1e6);
                 let worst =
                     (0..=results).map(|k| f64::from(k) * survival.powi(k)).fold(0.0, f64::max);
-                let (results, audited) = (u64::from(results.unsigned_abs()), audited);
+                let results = u64::from(results.unsigned_abs());
                 let bound = lies_left_ppm(colluding, results, audited) as f64 / 1e6;
                 assert!(bound >= worst - 1e-6, "{colluding} {results} {audited}: {bound} {worst}");
             }

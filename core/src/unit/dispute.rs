@@ -91,7 +91,7 @@ pub enum Stage {
 pub struct Ended {
     /// The parties' hosts.
     pub hosts: [HostId; 2],
-    /// The finding for each party. Both are `Stands` if the dispute was abandoned.
+    /// The finding for each party. Neither is refuted if the dispute was abandoned.
     pub findings: [Finding; 2],
     /// The first step at which the parties were known to differ, counted from 1.
     pub call: u64,
@@ -159,7 +159,7 @@ impl Ended {
     /// Whether the dispute was abandoned without proving either party wrong.
     #[must_use]
     pub fn found_nothing(&self) -> bool {
-        self.findings == [Finding::Stands; 2]
+        self.findings == [Finding::NOT_REFUTED; 2]
     }
 }
 

@@ -1,5 +1,5 @@
-//! Decides which hosts may get a replica of a unit: each [`Party`] has one vote (`is_voice`), but
-//! any number of attempts. `engine/QUORUM.md` explains why this is safe.
+//! Decides which hosts may get a replica of a unit: each [`Party`] has one vote, but any number of
+//! attempts. `engine/QUORUM.md` explains why this is safe.
 
 use crate::host::{Host, browser};
 use crate::job::Job;
@@ -42,9 +42,8 @@ impl WorkUnit {
         match last.state {
             ReplicaState::Leased => Eligibility::Barred,
             ReplicaState::Success { .. } | ReplicaState::AppError { .. } => {
-                // `life` is the host's trust epoch.
-                let is_earlier_epoch = is_same_host && last.life != host.standing.life;
-                if !last.is_voice || is_earlier_epoch || self.is_shared(last) {
+                let is_earlier_epoch = is_same_host && last.epoch() != host.epoch();
+                if !last.has_vote() || is_earlier_epoch || self.is_shared(last) {
                     Eligibility::LastResort
                 } else {
                     Eligibility::Barred
@@ -86,7 +85,7 @@ impl WorkUnit {
     /// Removes the votes of the results that a party contributed to, before it gets a new replica.
     /// They are still compared, and paid if they agree.
     pub(crate) fn withdraw_votes(&mut self, party: Party) {
-        let votes = self.chains_of(party).filter(|last| last.is_voice && last.class().is_some());
+        let votes = self.chains_of(party).filter(|last| last.has_vote() && last.class().is_some());
         let numbers: Vec<u16> = votes.map(|last| last.number).collect();
         let replicas = self.replicas.iter_mut();
         replicas.filter(|it| numbers.contains(&it.number)).for_each(Replica::remove_vote);
@@ -95,7 +94,7 @@ impl WorkUnit {
     /// Removes the votes of replicas that may still report, when the next vote must come from a
     /// drawn host. Otherwise an accomplice's late result could replace an audit.
     pub(crate) fn reserve_votes_for_draw(&mut self) {
-        let votes = self.current_mut().iter_mut().filter(|replica| replica.is_voice);
+        let votes = self.current_mut().iter_mut().filter(|replica| replica.has_vote());
         votes
             .filter(|it| matches!(it.state, ReplicaState::Leased | ReplicaState::Expired))
             .for_each(Replica::remove_vote);

@@ -239,14 +239,16 @@ impl Replica {
     /// Marks the replica as returned unstarted, which frees its number.
     pub(crate) fn return_unstarted(&mut self) {
         self.state = ReplicaState::Returned;
-        (self.is_voice, self.is_overtaken) = (false, false);
+        self.set_has_vote(false);
+        self.is_overtaken = false;
         (self.chain, self.lineage) = (self.number, Vec::new());
         (self.resumed_from, self.checkpoint) = (None, None);
     }
 
     /// Removes the replica's vote. Its result will only be compared.
     pub(crate) fn remove_vote(&mut self) {
-        (self.is_voice, self.is_overtaken) = (false, true);
+        self.set_has_vote(false);
+        self.is_overtaken = true;
     }
 
     /// Whether its number is free for the next replica.

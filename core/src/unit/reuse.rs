@@ -50,7 +50,6 @@ impl WorkUnit {
             let earlier = self.replicas.iter().filter(|it| it.chain == vote.chain);
             for replica in earlier.filter(|it| it.number != vote.number) {
                 let replica = copy_replica(replica, copy.next_number(), chain);
-                // `is_voice` is set if the replica counts as a vote.
                 copy.add(Replica { is_voice: false, state: ReplicaState::Aborted, ..replica });
             }
             copy.add(copy_replica(vote, copy.next_number(), chain));
@@ -75,7 +74,7 @@ fn copy_replica(replica: &Replica, number: u16, chain: u16) -> Replica {
         chain,
         is_paid: false,
         signed: None,
-        sealed: None, // commitment hash
+        sealed: None,
         resumed_from: None,
         checkpoint: None,
         ..replica.clone()

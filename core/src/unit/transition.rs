@@ -1,10 +1,10 @@
-//! State transitions of a unit when its replicas change. A unit's `turn` is its audit assignment.
+//! State transitions of a unit when its replicas change.
 
 use crate::base::plural::hosts;
 use crate::base::time::Timestamp;
+use crate::internal::{CheckKind, NeedsAuditor};
 use crate::job::machine_limit::MachineLimit;
 use crate::job::policy::Policy;
-use crate::trust::job_stats::Test;
 use crate::trust::statement::Class;
 use crate::unit::replica::{Failure, Replica, ReplicaState, Verdict};
 use crate::unit::validate::{Agreement, Rule, agreement};
@@ -61,7 +61,8 @@ pub fn advance(
     if missing > 0 && unit.may_have_more(policy) {
         return reoffer(unit, rule, results, retry_at);
     }
-    (unit.ready_at, unit.turn) = (None, None);
+    unit.ready_at = None;
+    unit.set_audit(None);
     if missing == 0 || unit.leased().next().is_some() {
         return Transition::Waits;
     }
@@ -72,7 +73,8 @@ pub fn advance(
 /// Fails an open unit that has no leases. `results` is its number of distinct results.
 pub(crate) fn give_up(unit: &mut WorkUnit, results: usize) {
     unit.state = UnitState::Failed { reason: give_up_reason(unit, results) };
-    (unit.ready_at, unit.turn) = (None, None);
+    unit.ready_at = None;
+    unit.set_audit(None);
     unit.drop_inline_outputs();
 }
 
@@ -82,14 +84,14 @@ fn reoffer(unit: &mut WorkUnit, rule: Rule, results: usize, retry_at: Timestamp)
     let is_check = results > 0 || unit.reopened > 0;
     let needs_draw = match rule {
         Rule::Quorum(_) => false,
-        Rule::Trust(_) => is_check && unit.test != Test::Vote,
+        Rule::Trust(_) => is_check && unit.check() != CheckKind::Vote,
     };
     if needs_draw {
         unit.ready_at = None;
         let audit = AuditAssignment { host: None, draw_at: retry_at, draws: 0 };
-        return Transition::WantsByTurn { draw_at: unit.turn.get_or_insert(audit).draw_at };
+        return NeedsAuditor { draw_at: unit.audit_mut().get_or_insert(audit).draw_at };
     }
-    unit.turn = None;
+    unit.set_audit(None);
     Transition::Wants { from: *unit.ready_at.get_or_insert(retry_at) }
 }
 
@@ -118,7 +120,8 @@ pub use {is_supported as stands, supported_result as standing};
 pub fn reopen(unit: &mut WorkUnit) -> Vec<(u16, Verdict)> {
     unit.save_previous_result();
     unit.state = UnitState::Open;
-    (unit.ready_at, unit.turn) = (None, None);
+    unit.ready_at = None;
+    unit.set_audit(None);
     let mut withdrawn = Vec::new();
     for replica in unit.current_mut() {
         withdrawn.extend(replica.verdict().map(|verdict| (replica.number, verdict)));
@@ -150,7 +153,9 @@ pub fn retry(unit: &mut WorkUnit, now: Timestamp) -> Vec<u16> {
     }
     unit.first = unit.next_number();
     unit.state = UnitState::Open;
-    (unit.ready_at, unit.turn, unit.test) = (Some(now), None, Test::None);
+    unit.ready_at = Some(now);
+    unit.set_audit(None);
+    unit.set_check(CheckKind::None);
     aborted
 }
 
@@ -191,9 +196,9 @@ fn settle(unit: &mut WorkUnit, class: Class, counts: impl Fn(&Replica) -> bool) 
 /// Ends the unit, applies `on_leased` to its leased voting replicas, and returns their numbers.
 fn end(unit: &mut WorkUnit, state: UnitState, mut on_leased: impl FnMut(&mut Replica)) -> Vec<u16> {
     unit.state = state;
-    (unit.ready_at, unit.turn) = (None, None);
-    // `is_voice` is set if the replica counts as a vote.
-    let voters = unit.current_mut().iter_mut().filter(|replica| replica.is_voice);
+    unit.ready_at = None;
+    unit.set_audit(None);
+    let voters = unit.current_mut().iter_mut().filter(|replica| replica.has_vote());
     let leased = voters.filter(|replica| replica.state == ReplicaState::Leased);
     leased
         .map(|replica| {

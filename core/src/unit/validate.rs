@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use crate::internal::{CheckKind, LeadReached};
 use crate::job::policy::Policy;
 use crate::trust::Plan;
 use crate::trust::dispute::{Opinion, opinion};
-use crate::trust::job_stats::Test;
 use crate::trust::statement::Class;
 use crate::unit::WorkUnit;
 use crate::unit::replica::{Replica, ReplicaState};
@@ -16,7 +16,7 @@ use crate::unit::replica::{Replica, ReplicaState};
 pub enum Rule {
     /// This many votes must agree.
     Quorum(u8),
-    /// The unit's [`Test`] sets the number of votes. If they differ, one result must have the lead.
+    /// The unit's kind of check sets the number of votes. If they differ, one result must lead.
     Trust(Plan),
 }
 
@@ -50,10 +50,10 @@ impl Rule {
     pub fn votes_min(&self, unit: &WorkUnit) -> usize {
         match self {
             Self::Quorum(quorum) => usize::from(*quorum),
-            Self::Trust(plan) => match unit.test {
-                Test::None => 1,
-                Test::Second | Test::Sample | Test::Audit => 2, // `Second`: a recheck
-                Test::Vote => usize::from(plan.lead),
+            Self::Trust(plan) => match unit.check() {
+                CheckKind::None => 1,
+                CheckKind::RECHECK | CheckKind::Sample | CheckKind::Audit => 2,
+                CheckKind::Vote => usize::from(plan.lead),
             },
         }
     }
@@ -73,11 +73,11 @@ pub fn agreement(unit: &WorkUnit, rule: Rule, counts: impl Fn(&Replica) -> bool)
     let (reached, missing) = match rule {
         Rule::Quorum(_) => quorum(&votes, votes_min),
         Rule::Trust(plan) => match opinion(votes.values().copied(), plan.lead) {
-            Opinion::Silent => (None, votes_min), // no votes
+            Opinion::Silent => (None, votes_min),
             Opinion::Agreed(class) if votes.len() >= votes_min => (Some(class), 0),
             Opinion::Agreed(_) => (None, votes_min - votes.len()),
             Opinion::Split { missing } => (None, missing),
-            Opinion::Settled(class) => (Some(class), 0),
+            LeadReached(class) => (Some(class), 0),
         },
     };
     if let Some(class) = reached {

@@ -93,7 +93,6 @@ impl Availability {
         if self.observed < OBSERVED_MIN {
             return AvailabilityForecast::ALWAYS;
         }
-        // `stretch` is the median time until the machine is switched off.
         AvailabilityForecast { available_ppm: self.available_ppm, stretch: self.remaining() }
     }
 
@@ -129,7 +128,8 @@ impl Availability {
     }
 
     fn average(&mut self, span: Span, is_available: bool) {
-        let (observed, new) = (u128::from(self.observed.0), u128::from(span.0));
+        let observed = u128::from(self.observed.0);
+        let new = u128::from(span.0);
         let now_ppm = if is_available { u128::from(ALWAYS_PPM) } else { 0 };
         let Some(ppm) =
             (u128::from(self.available_ppm) * observed + now_ppm * new).checked_div(observed + new)
@@ -179,7 +179,7 @@ mod tests {
         let mut availability = Availability::default();
         availability.note(Span::hours(1), false);
         assert_eq!(availability.forecast(), AvailabilityForecast::ALWAYS);
-        assert_eq!(daily(4, 2).forecast().stretch, None);
+        assert_eq!(daily(4, 2).forecast().median_session(), None);
     }
 
     #[test]
@@ -188,11 +188,15 @@ mod tests {
         let forecast = availability.forecast();
         assert!(forecast.available_ppm.abs_diff(166_666) < 10_000, "{forecast:?}");
         // 4 hours are in the bucket of 192 to 256 minutes.
-        assert_eq!(forecast.stretch, Some(Span::minutes(192)));
+        assert_eq!(forecast.median_session(), Some(Span::minutes(192)));
         availability.note(Span::hours(3), true);
-        assert_eq!(availability.forecast().stretch, Some(Span::minutes(12)));
+        assert_eq!(availability.forecast().median_session(), Some(Span::minutes(12)));
         availability.note(Span::hours(7), true);
-        assert_eq!(availability.forecast().stretch, Some(Span::hours(10)), "longer than ever");
+        assert_eq!(
+            availability.forecast().median_session(),
+            Some(Span::hours(10)),
+            "longer than ever"
+        );
     }
 
     #[test]
@@ -208,7 +212,7 @@ mod tests {
             availability.note(Span::hours(5), true);
             availability = Availability::recall(&availability.numbers(), Span::ZERO);
         }
-        assert_eq!(availability.forecast().stretch, Some(Span::minutes(256)));
+        assert_eq!(availability.forecast().median_session(), Some(Span::minutes(256)));
     }
 
     proptest! {

@@ -81,8 +81,8 @@ fn target(situation: &Situation) -> usize {
         Some(average_ms) if waits_too_long(average_ms, forecast.available_ppm) => 0,
         Some(average_ms) => {
             let average_ms = average_ms.max(1);
-            let fits_in = |stretch: Span| (stretch.0 / average_ms).saturating_sub(1);
-            buffer_ms.div_ceil(average_ms).min(forecast.stretch.map_or(u64::MAX, fits_in))
+            let fits_in = |session: Span| (session.0 / average_ms).saturating_sub(1);
+            buffer_ms.div_ceil(average_ms).min(forecast.median_session().map_or(u64::MAX, fits_in))
         }
     };
     let queued_per_slot = usize::try_from(queued_per_slot).unwrap_or(HELD_MAX);
@@ -105,8 +105,8 @@ mod tests {
     fn check(slots: usize, held: usize, run_ms: Option<u64>, expected: u16) {
         let run_time = RunTime { average_ms: run_ms };
         let round_trip = Span(50);
-        let outlook = AvailabilityForecast::ALWAYS;
-        let situation = Situation { slots, held, run_time, round_trip, outlook };
+        let availability = AvailabilityForecast::ALWAYS;
+        let situation = Situation { slots, held, run_time, round_trip, outlook: availability };
         assert_eq!(wanted(&situation), expected, "{situation:?}");
     }
 
@@ -119,8 +119,15 @@ mod tests {
     #[test]
     fn more_than_twice_the_target_is_a_surplus() {
         let is_surplus = |held, average_ms| {
-            let (run_time, outlook) = (RunTime { average_ms }, AvailabilityForecast::ALWAYS);
-            has_surplus(&Situation { slots: 2, held, run_time, round_trip: Span::ZERO, outlook })
+            let run_time = RunTime { average_ms };
+            let availability = AvailabilityForecast::ALWAYS;
+            has_surplus(&Situation {
+                slots: 2,
+                held,
+                run_time,
+                round_trip: Span::ZERO,
+                outlook: availability,
+            })
         };
         assert_eq!([is_surplus(8, None), is_surplus(9, None)], [false, true]);
         assert!(!is_surplus(32, Some(1_000)), "short units need a long queue");
@@ -153,8 +160,11 @@ mod tests {
     fn slow_network_needs_a_larger_buffer() {
         let run_time = RunTime { average_ms: Some(Span::seconds(10).0) };
         let round_trip = Span::seconds(20);
-        let outlook = AvailabilityForecast::ALWAYS;
-        assert_eq!(wanted(&Situation { slots: 1, held: 0, run_time, round_trip, outlook }), 5);
+        let availability = AvailabilityForecast::ALWAYS;
+        assert_eq!(
+            wanted(&Situation { slots: 1, held: 0, run_time, round_trip, outlook: availability }),
+            5
+        );
     }
 
     #[test]
@@ -162,8 +172,8 @@ mod tests {
         let request_size = |minutes, available_ppm| {
             let run_time = RunTime { average_ms: Some(Span::minutes(minutes).0) };
             let round_trip = Span::ZERO;
-            let outlook = AvailabilityForecast { available_ppm, stretch: None };
-            wanted(&Situation { slots: 4, held: 0, run_time, round_trip, outlook })
+            let availability = AvailabilityForecast { available_ppm, stretch: None };
+            wanted(&Situation { slots: 4, held: 0, run_time, round_trip, outlook: availability })
         };
         assert_eq!(request_size(240, ALWAYS_PPM), 8);
         assert_eq!(request_size(240, 950_000), 8, "almost always available");
@@ -177,9 +187,15 @@ mod tests {
     fn queue_is_limited_by_the_expected_uptime() {
         let request_size = |minutes| {
             let run_time = RunTime { average_ms: Some(Span::seconds(2).0) };
-            let outlook =
+            let availability =
                 AvailabilityForecast { stretch: Some(minutes), ..AvailabilityForecast::ALWAYS };
-            wanted(&Situation { slots: 1, held: 0, run_time, round_trip: Span::ZERO, outlook })
+            wanted(&Situation {
+                slots: 1,
+                held: 0,
+                run_time,
+                round_trip: Span::ZERO,
+                outlook: availability,
+            })
         };
         assert_eq!(request_size(Span::minutes(5)), 6);
         assert_eq!(request_size(Span::seconds(7)), 3);

@@ -218,7 +218,8 @@ impl Governor {
             yielded: self.yielded,
             is_disk_budget_spent,
         };
-        let (unrestricted, causes) = (inputs.unrestricted(), inputs.causes());
+        let unrestricted = inputs.unrestricted();
+        let causes = inputs.causes();
         let target = causes.iter().fold(unrestricted, |min, cause| min.min(cause.allowed));
         let delay = cause::resume_delay(&causes, binding_cause(target, unrestricted, &causes));
         let granted = self.debouncer.grant(uptime, target, delay);
@@ -252,9 +253,9 @@ impl Governor {
         let is_long = elapsed.is_some_and(|elapsed| elapsed >= self.limits.memory_after);
         let is_needed = causes.iter().any(|cause| cause.needs_memory);
         match (is_needed, is_long) {
-            (true, _) => Memory::OfAll,       // frees all programs
-            (false, true) => Memory::OfSaved, // frees checkpointed programs
-            (false, false) => Memory::Kept,
+            (true, _) => Memory::RELEASE_ALL,
+            (false, true) => Memory::RELEASE_CHECKPOINTED,
+            (false, false) => Memory::KEEP_ALL,
         }
     }
 
@@ -277,7 +278,8 @@ impl Governor {
 
     /// Adds the network bytes to today's budget and tally.
     fn update_budget(&mut self, now: Moment) {
-        let (today, bytes) = (now.local.day, std::mem::take(&mut self.moved_bytes));
+        let today = now.local.day;
+        let bytes = std::mem::take(&mut self.moved_bytes);
         self.budget.roll_over(now.uptime, now.local);
         self.budget.add_transferred(bytes);
         self.tally.note_cost(today, Energy(0), bytes);
@@ -319,8 +321,7 @@ fn wait_reason(reason: &Reason, decision: &Decision) -> Reason {
 
 /// Programs stop immediately if any cause is urgent.
 fn stop_mode(causes: &[Cause]) -> Stop {
-    // `Saved` allows time for a checkpoint before stopping.
-    if causes.iter().any(|cause| cause.is_urgent) { Stop::AtOnce } else { Stop::Saved }
+    if causes.iter().any(|cause| cause.is_urgent) { Stop::AtOnce } else { Stop::AFTER_CHECKPOINT }
 }
 
 /// The first cause that allows no more than `amount`; `None` if it has cleared.

@@ -20,7 +20,7 @@ fn simulate_hour(fixture: &mut Fixture, day: u32, hour: u32) {
     fixture.readings.set_fact(Fact::OnBattery, !is_weekend && matches!(hour, 7 | 18));
     fixture.readings.set_fact(Fact::FullScreen, is_weekend && matches!(hour, 20 | 21));
     fixture.readings.set_gauge(Gauge::Temperature, if hour == 15 { 90_000 } else { 60_000 });
-    fixture.wait_reason = (hour == 3).then_some(Reason::Away);
+    fixture.wait_reason = (hour == 3).then_some(Reason::COORDINATOR_UNREACHABLE);
     if hour == 4 {
         // The lid is closed.
         fixture.advance(Span::hours(1));

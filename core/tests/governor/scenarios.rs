@@ -29,7 +29,7 @@ fn user_input_pauses_for_three_minutes() {
     fixture.tick();
     let decision = fixture.user_input();
     assert_eq!((decision.slots, decision.reason), (0, Some(Reason::InUse)));
-    assert_eq!((decision.stop, decision.memory), (Stop::AtOnce, Memory::Kept));
+    assert_eq!((decision.stop, decision.memory), (Stop::AtOnce, Memory::KEEP_ALL));
     assert_eq!(fixture.governor.explain(), "paused: this machine is in use");
     assert_eq!(fixture.run_for(Span::seconds(179)).slots, 0);
     assert_eq!(fixture.run_for(Span::seconds(1)).slots, 4);
@@ -94,8 +94,10 @@ fn battery_pause_allows_a_checkpoint() {
     let mut fixture = Fixture::new(&DEFAULT_RULES);
     fixture.tick();
     let decision = fixture.set_fact(Fact::OnBattery, true);
-    // `Saved` allows time for a checkpoint before stopping.
-    assert_eq!((decision.slots, decision.reason, decision.stop), (0, rule("battery"), Stop::Saved));
+    assert_eq!(
+        (decision.slots, decision.reason, decision.stop),
+        (0, rule("battery"), Stop::AFTER_CHECKPOINT)
+    );
     let decision = fixture.user_input();
     assert_eq!((decision.reason, decision.stop), (rule("battery"), Stop::AtOnce));
     fixture.set_fact(Fact::OnBattery, false);
@@ -126,7 +128,7 @@ fn quiet_hours_follow_the_wall_clock() {
     // Setting the clock back to 06:00 repeats the last quiet hour.
     fixture.now.local.of_day = Span::hours(6);
     let decision = fixture.run_for(Span::seconds(1));
-    assert_eq!((decision.slots, decision.stop), (0, Stop::Saved));
+    assert_eq!((decision.slots, decision.stop), (0, Stop::AFTER_CHECKPOINT));
     assert_eq!(fixture.run_for(Span::hours(1)).slots, 4);
 }
 
@@ -170,13 +172,12 @@ fn memory_is_released_under_pressure_or_after_a_long_pause() {
     let mut fixture = Fixture::new(&DEFAULT_RULES);
     fixture.set_gauge(Gauge::MemoryPressure, 0);
     let decision = fixture.set_gauge(Gauge::MemoryPressure, 12_000);
-    assert_eq!((decision.slots, decision.memory), (0, Memory::OfAll));
+    assert_eq!((decision.slots, decision.memory), (0, Memory::RELEASE_ALL));
     fixture.set_gauge(Gauge::MemoryPressure, 0);
     assert_eq!(fixture.run_for(Span::minutes(9)).slots, 4);
     fixture.set_fact(Fact::InCall, true);
-    assert_eq!(fixture.run_for(Span::seconds(599)).memory, Memory::Kept);
-    // `OfSaved` frees the memory of checkpointed programs, and `OfAll` that of all programs.
-    assert_eq!(fixture.run_for(Span::seconds(1)).memory, Memory::OfSaved);
+    assert_eq!(fixture.run_for(Span::seconds(599)).memory, Memory::KEEP_ALL);
+    assert_eq!(fixture.run_for(Span::seconds(1)).memory, Memory::RELEASE_CHECKPOINTED);
 }
 
 #[test]
@@ -253,7 +254,10 @@ fn disk_budget_pauses_until_the_next_day() {
     fixture.governor.wrote(1);
     let decision = fixture.tick();
     assert_eq!((decision.slots, decision.fetches, decision.no_downloads), (0, false, true));
-    assert_eq!((decision.reason, decision.stop), (Some(Reason::DiskBudget), Stop::Saved));
+    assert_eq!(
+        (decision.reason, decision.stop),
+        (Some(Reason::DiskBudget), Stop::AFTER_CHECKPOINT)
+    );
     assert_eq!(decision.no_network, None, "uploads are still allowed");
     let decision = fixture.run_in_steps(Span::hours(24), Span::minutes(1));
     assert_eq!((decision.slots, decision.no_downloads), (4, false));
@@ -357,8 +361,7 @@ fn sensor_list_includes_unknown_values() {
 fn unknown_activity_counts_as_in_use() {
     let mut fixture = Fixture::new(&[("heat", "when temperature > 80 pause")]);
     fixture.readings = Default::default();
-    // `Untold` means that user activity cannot be detected.
-    assert_eq!(fixture.tick().reason, Some(Reason::Untold));
+    assert_eq!(fixture.tick().reason, Some(Reason::ACTIVITY_UNKNOWN));
     let explanation = fixture.governor.explain();
     assert!(explanation.starts_with("paused: cannot detect user activity"), "{explanation}");
     let inactive = fixture.governor.inactive_rules();

@@ -1,13 +1,12 @@
 //! Hosts in one public address block count as a single volunteer for quorums and audits.
 
-use manyhands_core::api::command::Command;
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Idle, Reply};
 use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::{CheckKind, ForecastCommand, ForecastReply};
 use manyhands_core::query::Subject;
-use manyhands_core::trust::job_stats::Test;
 use manyhands_core::unit::UnitState;
 
 use crate::audits::trusted_hosts;
@@ -34,7 +33,7 @@ fn one_block_cannot_form_a_quorum() {
          volunteer who already got this unit, 9 sharing a network with a host that got this unit \
          (see `own_networks`)"
     );
-    let Reply::Foreseen(forecast) = grid.send(Command::Foresee(job)) else { panic!() };
+    let ForecastReply(forecast) = grid.send(ForecastCommand(job)) else { panic!() };
     assert!(forecast.to_string().contains("`own_networks`"), "{forecast}");
     assert!(forecast.waits.unwrap().needs_new_host(), "`submit` shows this reason");
     for text in ["truth", "truth"] {
@@ -61,7 +60,9 @@ fn hosts_on_the_operators_network_vote_separately() {
 fn replica_keeps_its_block_when_the_host_moves() {
     let mut grid = Grid::new();
     grid.job(2, quorum_of(2));
-    let (mover, neighbour, other) = (grid.host_in(RACK), grid.host_in(RACK), grid.host_in(HOME));
+    let mover = grid.host_in(RACK);
+    let neighbour = grid.host_in(RACK);
+    let other = grid.host_in(HOME);
     let first = grid.lease_one(mover);
     grid.blocks.insert(mover, HOME);
     let second = grid.lease_one(mover);
@@ -92,7 +93,7 @@ fn auditor_that_moves_into_the_audited_block_is_replaced() {
     assert!(next != auditor && next != suspect);
     let lease = grid.request(next, 1).leases.pop().unwrap();
     assert_eq!(lease.replica.unit, unit);
-    assert_eq!(grid.unit_row(unit).test, Test::Sample);
+    assert_eq!(grid.unit_row(unit).check(), CheckKind::Sample);
 }
 
 /// Until enough hosts are trusted, all hosts vote, but each block has only one vote per unit.

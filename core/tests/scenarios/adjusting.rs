@@ -1,13 +1,14 @@
 //! Holding and releasing a job, and changing its priority and deadline.
 
 use manyhands_core::account::quota::Change;
-use manyhands_core::api::command::{Adjust, Allot, Command};
+use manyhands_core::api::command::{Adjust, Command};
 use manyhands_core::api::effect::Effect;
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Idle, Renewed, Reply};
 use manyhands_core::base::id::JobId;
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::{RecallEffect, SetQuota, SetQuotaCommand};
 use manyhands_core::job::JobState;
 use manyhands_core::job::policy::Policy;
 
@@ -30,15 +31,17 @@ fn set_held(grid: &mut Grid, job: JobId, is_held: bool) {
 #[test]
 fn held_job_accepts_reports_but_grants_no_leases() {
     let mut grid = Grid::new();
-    let (job, host, other) = (grid.job(3, quorum_of(2)), grid.host(), grid.host());
+    let job = grid.job(3, quorum_of(2));
+    let host = grid.host();
+    let other = grid.host();
     let running = grid.lease_one(host).replica;
     set_held(&mut grid, job, true);
-    assert!(grid.take_effects().contains(&Effect::CallBack { host, replicas: vec![running] }));
+    assert!(grid.take_effects().contains(&RecallEffect { host, replicas: vec![running] }));
     grid.restart();
     assert!(matches!(grid.renew(host, running, None), Renewed::Until(_)));
     grid.succeed(host, running, "truth");
     grid.wait(Span::hours(30 * 24));
-    assert_eq!(grid.request(other, 9).idle, Some(Idle::Held)); // `Held`: all jobs are paused
+    assert_eq!(grid.request(other, 9).idle, Some(Idle::JOBS_ON_HOLD));
 
     grid.take_effects();
     set_held(&mut grid, job, false);
@@ -57,7 +60,7 @@ fn audit_waits_until_the_job_is_released() {
         let job = grid.job(1, confidence_policy());
         compute_all(&mut grid, &hosts[..1], &success("truth"));
         grid.wait(Span(1));
-        let audit = |grid: &Grid| grid.unit_row(job.unit(0)).turn.unwrap(); // `turn`: audit
+        let audit = |grid: &Grid| grid.unit_row(job.unit(0)).audit().unwrap();
         let assignment = audit(&grid);
         set_held(&mut grid, job, true);
         if auditor_asks {
@@ -87,7 +90,7 @@ fn dispute_is_settled_during_a_hold() {
         fixture.replay_honestly(judge);
     }
     fixture.grid.wait(Span::hours(1));
-    assert!(fixture.grid.host_row(fixture.liar).standing.life > 0); // `life`: trust epoch
+    assert!(fixture.grid.host_row(fixture.liar).epoch() > 0);
     assert!(fixture.grid.host_row(fixture.honest).is_trusted(50));
 }
 
@@ -95,8 +98,9 @@ fn dispute_is_settled_during_a_hold() {
 fn held_job_counts_against_the_unit_quota_only_while_it_runs() {
     let mut grid = Grid::new();
     let changes = vec![Change::UnitsMax(Some(1))];
-    grid.send(Command::Allot(Allot { scientist: SCIENTIST, changes })); // `Allot`: changes a quota
-    let (held, host) = (grid.job(2, quorum_of(2)), grid.host());
+    grid.send(SetQuotaCommand(SetQuota { scientist: SCIENTIST, changes }));
+    let held = grid.job(2, quorum_of(2));
+    let host = grid.host();
     let running = grid.lease_one(host).replica;
     set_held(&mut grid, held, true);
     let urgent = grid.job(2, quorum_of(2));
@@ -109,7 +113,8 @@ fn held_job_counts_against_the_unit_quota_only_while_it_runs() {
 fn new_priority_reorders_jobs() {
     let mut grid = Grid::new();
     let first = grid.job(9, Policy { priority: 5, ..quorum_of(1) });
-    let (second, host) = (grid.job(9, quorum_of(1)), grid.host());
+    let second = grid.job(9, quorum_of(1));
+    let host = grid.host();
     assert_eq!(grid.lease_one(host).replica.unit.job, first);
     adjust(&mut grid, Adjust { priority: Some(6), ..unchanged(second) });
     assert_eq!([(); 2].map(|()| grid.lease_one(host).replica.unit.job), [second; 2]);
@@ -119,7 +124,8 @@ fn new_priority_reorders_jobs() {
 fn new_deadline_extends_running_leases_and_never_shortens_them() {
     let mut grid = Grid::new();
     let job = grid.job(2, Policy { deadline_ms: Span::hours(1), ..quorum_of(1) });
-    let (host, start) = (grid.host(), grid.now);
+    let host = grid.host();
+    let start = grid.now;
     grid.lease_one(host);
     grid.wait(Span::minutes(1));
     grid.restart();

@@ -1,7 +1,6 @@
 //! Administrative commands, and the audit log that records them.
 
 use manyhands_core::account::invite::Role;
-use manyhands_core::account::rank::Rank;
 use manyhands_core::api::audit_log::AuditLogEntry;
 use manyhands_core::api::command::{Administer, Appoint, Command, Pardon, Revoke};
 use manyhands_core::api::effect::Effect;
@@ -10,7 +9,8 @@ use manyhands_core::api::reply::{Idle, Reply};
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::Span;
-use manyhands_core::query::{Answer, Query, Subject};
+use manyhands_core::internal::{AdminRole, AuditLogAnswer, AuditLogQuery};
+use manyhands_core::query::Subject;
 use manyhands_core::store::Store as _;
 
 use crate::grid::{Grid, SCIENTIST, draft, quorum_of, submission};
@@ -26,8 +26,8 @@ fn revoke_host(host: HostId, reason: &str) -> Command {
 }
 
 fn audit_log(grid: &Grid) -> Vec<AuditLogEntry> {
-    match grid.query(&Query::Acts { before: None, limit: 9 }) {
-        Answer::Acts(audit_log) => audit_log,
+    match grid.query(&AuditLogQuery { before: None, limit: 9 }) {
+        AuditLogAnswer(audit_log) => audit_log,
         other => panic!("{other:?}"),
     }
 }
@@ -58,7 +58,7 @@ fn revoked_host_gets_no_work_until_it_is_pardoned() {
 
     let pardon = Pardon { host: alice, reason: "it came back".to_owned() };
     assert_eq!(administer(&mut grid, OWNER, Command::Pardon(pardon)), Reply::Pardoned);
-    assert_eq!(grid.host_row(alice).standing.life, 0, "earlier results still count");
+    assert_eq!(grid.host_row(alice).epoch(), 0, "earlier results still count");
     grid.job(1, quorum_of(1));
     grid.lease_one(alice);
 }
@@ -93,9 +93,9 @@ fn audit_log_records_decisions() {
     let mut grid = Grid::new();
     let host = grid.host();
     let appoint = |rank| Command::Appoint(Appoint { scientist: SCIENTIST, rank });
-    assert_eq!(administer(&mut grid, OWNER, appoint(Some(Rank::Operate))), Reply::Appointed);
-    assert_eq!(administer(&mut grid, OWNER, appoint(Some(Rank::Operate))), Reply::Appointed);
-    assert_eq!(grid.store.account(&SCIENTIST).unwrap().unwrap().rank, Some(Rank::Operate));
+    assert_eq!(administer(&mut grid, OWNER, appoint(Some(AdminRole::OPERATOR))), Reply::Appointed);
+    assert_eq!(administer(&mut grid, OWNER, appoint(Some(AdminRole::OPERATOR))), Reply::Appointed);
+    assert_eq!(grid.store.account(&SCIENTIST).unwrap().unwrap().role(), Some(AdminRole::OPERATOR));
     assert_eq!(administer(&mut grid, SCIENTIST, revoke_host(host, "noise")), Reply::Revoked);
     let unknown = Command::Appoint(Appoint { scientist: OWNER, rank: None });
     let refused = Reply::Refused(Refusal::UnknownScientist(OWNER));
@@ -119,11 +119,11 @@ fn paused_grid_grants_no_leases() {
     let host = grid.host();
     grid.job(2, quorum_of(1));
     let started = grid.lease_one(host);
-    assert_eq!(administer(&mut grid, OWNER, Command::Pause(true)), Reply::Noted);
+    assert_eq!(administer(&mut grid, OWNER, Command::Pause(true)), Reply::ACK);
     grid.succeed(host, started.replica, "42");
     assert_eq!(grid.assimilate().len(), 1);
     assert_eq!(grid.request(host, 1).idle, Some(Idle::Paused));
-    assert_eq!(administer(&mut grid, OWNER, Command::Pause(false)), Reply::Noted);
+    assert_eq!(administer(&mut grid, OWNER, Command::Pause(false)), Reply::ACK);
     assert!(grid.take_effects().iter().any(|it| matches!(it, Effect::WorkReady { .. })));
     grid.lease_one(host);
     let entries: Vec<String> = audit_log(&grid).into_iter().map(|entry| entry.what).collect();

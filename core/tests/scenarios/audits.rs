@@ -13,7 +13,7 @@ use crate::grid::{CONFIDENCE, Grid, confidence_policy, quorum_of, unmetered_sett
 /// Creates enough trusted hosts to bootstrap the grid, plus two.
 pub(crate) fn trusted_hosts(grid: &mut Grid) -> Vec<HostId> {
     let plan = Plan::new(&CONFIDENCE);
-    (0..plan.founders() + 2).map(|_| grid.trusted_host(plan.probation)).collect()
+    (0..plan.trusted_parties_min() + 2).map(|_| grid.trusted_host(plan.probation)).collect()
 }
 
 /// Computes a unit that needs an audit, and returns it with its auditor.

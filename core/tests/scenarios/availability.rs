@@ -11,7 +11,7 @@ use manyhands_core::unit::replica::Usage;
 
 use crate::grid::{Grid, draft, submission, success_with};
 
-/// Three consecutive hours a day. `stretch` is the median time until the machine is switched off.
+/// Three consecutive hours a day.
 const EVENINGS: AvailabilityForecast =
     AvailabilityForecast { available_ppm: 125_000, stretch: Some(Span::hours(3)) };
 

@@ -7,6 +7,7 @@ use manyhands_core::api::settings::Settings;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::time::Span;
 use manyhands_core::host::browser::CLOSED_GRACE;
+use manyhands_core::internal::DisconnectCommand;
 use manyhands_core::job::manifest::{Artefact, Source};
 use manyhands_core::job::private::Salt;
 use manyhands_core::job::requirement::BROWSER_OS;
@@ -17,7 +18,9 @@ use crate::grid::{Grid, confidence_policy, draft, host_error, quorum_of, submiss
 #[test]
 fn anonymous_tabs_have_one_vote_together() {
     let mut grid = Grid::new();
-    let (first, second, worker) = (grid.tab(), grid.tab(), grid.host());
+    let first = grid.tab();
+    let second = grid.tab();
+    let worker = grid.host();
     let job = grid.job(1, quorum_of(2));
     grid.compute(first, "42");
     grid.wait(Span::minutes(10));
@@ -29,7 +32,8 @@ fn anonymous_tabs_have_one_vote_together() {
 #[test]
 fn tab_gets_no_unit_that_needs_trust_or_has_private_or_huge_inputs() {
     let mut grid = Grid::new();
-    let (tab, workers) = (grid.tab(), [(); 20].map(|()| grid.host()));
+    let tab = grid.tab();
+    let workers = [(); 20].map(|()| grid.host());
     grid.job(1, quorum_of(1));
     grid.job(1, confidence_policy());
     let public =
@@ -56,7 +60,7 @@ fn closed_and_failing_tabs_never_fail_a_unit() {
         let tab = grid.tab();
         let replica = grid.lease_one(tab).replica;
         if number % 2 == 0 {
-            grid.send(Command::Go(tab)); // `Go`: the host disconnects
+            grid.send(DisconnectCommand(tab));
             grid.wait(CLOSED_GRACE);
         } else {
             grid.report(tab, replica, host_error("out of stack"));

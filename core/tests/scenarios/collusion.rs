@@ -42,8 +42,8 @@ fn repeated_wrong_result_bans_both_hosts() {
     for delay in [Span(0), Span::hours(25)] {
         let (grid, [first, second]) = two_wrong_results(delay, "lie");
         assert!(is_banned(&grid, first) && is_banned(&grid, second), "{delay}");
-        assert_eq!(grid.host_row(first).standing.life, 2); // `life`: trust epoch
-        assert_eq!(grid.host_row(second).standing.life, 1);
+        assert_eq!(grid.host_row(first).epoch(), 2);
+        assert_eq!(grid.host_row(second).epoch(), 1);
     }
 }
 
@@ -51,6 +51,6 @@ fn repeated_wrong_result_bans_both_hosts() {
 fn different_wrong_results_ban_neither_host() {
     let (grid, [first, second]) = two_wrong_results(Span(0), "another lie");
     assert!(!is_banned(&grid, first) && !is_banned(&grid, second));
-    assert_eq!(grid.host_row(first).standing.life, 1);
-    assert_eq!(grid.host_row(second).standing.life, 1);
+    assert_eq!(grid.host_row(first).epoch(), 1);
+    assert_eq!(grid.host_row(second).epoch(), 1);
 }

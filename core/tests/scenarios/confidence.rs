@@ -3,16 +3,15 @@
 //! A host becomes trusted once enough of its results have matched those of other hosts.
 
 use manyhands_core::api::command::{Command, Outcome, ReplicaReport, Report};
-use manyhands_core::api::effect::Effect;
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Idle, LeaseGrant, Reply, Reported};
 use manyhands_core::base::id::{HostId, JobId, ReplicaId};
 use manyhands_core::base::time::Span;
 use manyhands_core::host::HostState;
+use manyhands_core::internal::{CheckKind, PromptEffect};
 use manyhands_core::job::JobState;
 use manyhands_core::store::Store;
 use manyhands_core::trust::Plan;
-use manyhands_core::trust::job_stats::Test;
 use manyhands_core::unit::UnitState;
 use manyhands_core::unit::replica::{ReplicaState, Verdict};
 
@@ -35,11 +34,13 @@ impl HostGroup {
 
     /// Creates enough hosts to bootstrap the grid, and runs a job until they are trusted.
     pub(crate) fn bootstrapped(grid: &mut Grid) -> Self {
-        let group = Self::new(grid, plan().founders() as usize + 4);
+        let group = Self::new(grid, plan().trusted_parties_min() as usize + 4);
         let job = grid.job(80, confidence_policy());
         group.work_until_done(grid, job, 4);
         let is_trusted = |host: &&HostId| grid.host_row(**host).is_trusted(plan().probation);
-        assert!(group.hosts.iter().filter(is_trusted).count() >= plan().founders() as usize);
+        assert!(
+            group.hosts.iter().filter(is_trusted).count() >= plan().trusted_parties_min() as usize
+        );
         group
     }
 
@@ -108,9 +109,9 @@ fn new_grid_decides_by_vote() {
         group.answer(&mut grid, *host, replica);
     }
     let unit = grid.unit_row(job.unit(0));
-    assert_eq!((unit.test, unit.replicas.len()), (Test::Vote, 2));
+    assert_eq!((unit.check(), unit.replicas.len()), (CheckKind::Vote, 2));
     assert_eq!(unit.state, UnitState::Validated { canonical: 0 });
-    assert_eq!(grid.host_row(group.hosts[0]).standing.compared, 1);
+    assert_eq!(grid.host_row(group.hosts[0]).trust().compared, 1);
     grid.assimilate();
     assert_eq!(grid.lease(group.hosts[2], 1), []);
 }
@@ -124,7 +125,7 @@ fn results_of_trusted_hosts_are_accepted_and_audited() {
     group.work_until_done(&mut grid, job, 4);
     let row = grid.job_row(job);
     assert_eq!((row.counts.done, row.tally.invalid, row.tally.reopened), (120, 0, 0));
-    let stats = grid.store.parts(job, HostId(0), 99).unwrap();
+    let stats = grid.store.job_stats(job, HostId(0), 99).unwrap();
     assert!(stats.iter().all(|it| plan().audits_owed(it) == 0), "{stats:?}");
     assert!(stats.iter().all(|it| it.audited > 0), "{stats:?}");
     let replicas = row.tally.leased;
@@ -137,7 +138,7 @@ fn final_audits_start_only_after_all_units() {
     let mut grid = Grid::new();
     let group = HostGroup::bootstrapped(&mut grid);
     let job = grid.job(300, confidence_policy());
-    let job_stats = |grid: &Grid| grid.store.parts(job, HostId(0), 99).unwrap();
+    let job_stats = |grid: &Grid| grid.store.job_stats(job, HostId(0), 99).unwrap();
     while grid.job_row(job).counts.waiting > 0 {
         group.work(&mut grid, 4);
         assert!(job_stats(&grid).iter().all(|it| it.audited == 0), "{:?}", job_stats(&grid));
@@ -161,23 +162,22 @@ fn auditors_are_chosen_randomly() {
     while audited.is_none() {
         let host = group.hosts[0];
         let replica = grid.lease_one(host).replica;
-        assert_eq!(grid.unit_row(replica.unit).test, Test::None);
+        assert_eq!(grid.unit_row(replica.unit).check(), CheckKind::None);
         group.answer(&mut grid, host, replica);
         let unit = grid.unit_row(replica.unit);
         audited = (unit.state == UnitState::Open).then_some(unit);
         grid.assimilate();
     }
     let unit = audited.unwrap();
-    assert_eq!(unit.test, Test::Sample);
-    // `turn` is the unit's audit assignment.
-    assert_eq!((unit.ready_at, unit.turn.map(|turn| turn.host)), (None, Some(None)));
+    assert_eq!(unit.check(), CheckKind::Sample);
+    assert_eq!((unit.ready_at, unit.audit().map(|audit| audit.host)), (None, Some(None)));
     // Hosts that request work before the auditor is chosen get other units.
     for host in &group.hosts {
         assert!(grid.lease(*host, 5).iter().all(|replica| replica.unit != unit.id));
     }
     grid.wait(Span(1));
     let auditor = grid.auditor(unit.id).unwrap();
-    assert!(grid.take_effects().contains(&Effect::Turn { host: auditor })); // `Turn`: a prompt
+    assert!(grid.take_effects().contains(&PromptEffect { host: auditor }));
     assert_ne!(auditor, group.hosts[0]);
     for host in group.hosts.iter().filter(|host| **host != auditor) {
         assert!(grid.lease(*host, 5).iter().all(|replica| replica.unit != unit.id));
@@ -247,17 +247,17 @@ fn results_on_probation_are_compared_but_do_not_vote() {
     assert!(!compared.is_empty());
     for replica in &compared {
         let unit = grid.unit_row(replica.unit);
-        assert!(unit.canonical().is_some() && unit.test != Test::Second);
+        assert!(unit.canonical().is_some() && unit.check() != CheckKind::RECHECK);
         assert_eq!(group.answer(&mut grid, newcomer, *replica), Reported::Accepted);
         let unit = grid.unit_row(replica.unit);
         let compared_replica = unit.replica(replica.number).unwrap();
         assert_eq!(
-            (compared_replica.is_voice, compared_replica.verdict()), // `is_voice`: has a vote
+            (compared_replica.has_vote(), compared_replica.verdict()),
             (false, Some(Verdict::Valid))
         );
         assert!(compared_replica.is_paid);
     }
-    assert_eq!(grid.host_row(newcomer).standing.compared as usize, compared.len());
+    assert_eq!(grid.host_row(newcomer).trust().compared as usize, compared.len());
     group.hosts.push(newcomer);
     group.work_until_done(&mut grid, job, 4);
     assert!(grid.host_row(newcomer).is_trusted(plan().probation));
@@ -276,7 +276,7 @@ fn failed_audit_resets_a_hosts_trust() {
     let job = grid.job(120, confidence_policy());
     group.work_until_done(&mut grid, job, 4);
     let row = grid.host_row(liar);
-    assert_eq!((row.standing.life, row.standing.compared), (1, 0)); // `life`: trust epoch
+    assert_eq!((row.epoch(), row.trust().compared), (1, 0));
     assert!(!row.is_active());
     for index in 0..120 {
         let unit = grid.unit_row(job.unit(index));
@@ -342,14 +342,14 @@ fn newcomer_exposes_an_accepted_lie() {
     };
     group.answer(&mut grid, newcomer, replica);
     let unit = grid.unit_row(lied_unit);
-    assert_eq!((unit.state.clone(), unit.test), (UnitState::Open, Test::Second));
+    assert_eq!((unit.state.clone(), unit.check()), (UnitState::Open, CheckKind::RECHECK));
     assert!(grid.host_row(newcomer).is_active());
     group.hosts.push(newcomer);
     group.work_until_done(&mut grid, job, 4);
     let verdicts = grid.unit_row(lied_unit);
     assert_eq!(verdicts.replica(replica.number).unwrap().verdict(), Some(Verdict::Valid));
-    assert_eq!(grid.host_row(liar).standing.life, 1);
-    assert_eq!(grid.host_row(newcomer).standing.life, 0);
+    assert_eq!(grid.host_row(liar).epoch(), 1);
+    assert_eq!(grid.host_row(newcomer).epoch(), 0);
 }
 
 /// Colluders outvote an honest host, whose suspension is lifted once they are caught.

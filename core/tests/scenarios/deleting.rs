@@ -7,7 +7,6 @@ use manyhands_core::base::id::JobId;
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::Span;
 use manyhands_core::query::{Answer, Query, Subject};
-use manyhands_core::store::Store as _;
 
 use crate::grid::{Grid, SCIENTIST, draft, quorum_of, retry_command, submission};
 
@@ -53,7 +52,7 @@ fn deleting_a_job_removes_outputs_and_keeps_credit() {
     grid.restart();
     grid.wait(Span(0));
     assert!(!inline(&grid));
-    assert_eq!(grid.store.jobs_swept(9).unwrap(), []);
+    assert_eq!(grid.store.jobs_being_swept(9).unwrap(), []);
     assert_eq!(grid.host_row(host).credit, credit);
     assert_eq!(delete(&mut grid, job), Reply::Refused(Refusal::Deleted(job)));
     let retry = retry_command(job, SCIENTIST);

@@ -1,16 +1,15 @@
 //! A fixture for disputes: a trusted host reports the correct result, and its auditor lies.
 
 use manyhands_core::api::command::Outcome;
-use manyhands_core::api::effect::Effect;
 use manyhands_core::api::reply::{LeaseGrant, Reported};
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId, UnitId};
 use manyhands_core::base::limits::QUESTIONS_FROM;
 use manyhands_core::base::time::Span;
 use manyhands_core::host::lease::Replay;
+use manyhands_core::internal::{CheckKind, PromptEffect};
 use manyhands_core::job::policy::Policy;
 use manyhands_core::store::Store;
-use manyhands_core::trust::job_stats::Test;
 use manyhands_core::unit::dispute::{Dispute, Ended};
 use manyhands_core::unit::replica::{CheckpointRef, Usage};
 
@@ -59,7 +58,7 @@ impl DisputeFixture {
         let honest = hosts[0];
         let first = grid.lease_one(honest).replica;
         assert_eq!(grid.report(honest, first, step_success("truth")), Reported::Accepted);
-        assert_eq!(grid.unit_row(job.unit(0)).test, Test::Sample);
+        assert_eq!(grid.unit_row(job.unit(0)).check(), CheckKind::Sample);
         grid.wait(Span(1));
         let liar = grid.auditor(job.unit(0)).unwrap();
         let second = grid.lease_one(liar).replica;
@@ -82,8 +81,7 @@ impl DisputeFixture {
 
     /// The hosts that were notified since the last call.
     pub(crate) fn notified_hosts(&mut self) -> Vec<HostId> {
-        // `Turn` prompts a host to request work.
-        let host = |effect| if let Effect::Turn { host } = effect { Some(host) } else { None };
+        let host = |effect| if let PromptEffect { host } = effect { Some(host) } else { None };
         self.grid.take_effects().into_iter().filter_map(host).collect()
     }
 

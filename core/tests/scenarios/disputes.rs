@@ -10,11 +10,11 @@ use manyhands_core::base::limits::{QUESTIONS_FROM, STEPS_MAX};
 use manyhands_core::base::time::Span;
 use manyhands_core::host::HostState;
 use manyhands_core::host::lease::Replay;
+use manyhands_core::internal::{CheckKind, StateMismatch};
 use manyhands_core::job::policy::Policy;
 use manyhands_core::query::Subject;
 use manyhands_core::store::Store;
 use manyhands_core::trust::bisect::Finding;
-use manyhands_core::trust::job_stats::Test;
 use manyhands_core::trust::statement::{Path, Proof};
 use manyhands_core::unit::UnitState;
 use manyhands_core::unit::replica::{Usage, Verdict};
@@ -26,7 +26,8 @@ use crate::grid::{CONFIDENCE, Grid, confidence_policy, host_error, success_with}
 #[test]
 fn bisection_identifies_the_liar() {
     let mut fixture = DisputeFixture::start();
-    let (honest, liar) = (fixture.honest, fixture.liar);
+    let honest = fixture.honest;
+    let liar = fixture.liar;
     assert_eq!(fixture.notified_hosts(), [honest, liar]);
     fixture.bisect();
     let mut judges = fixture.judges();
@@ -40,14 +41,14 @@ fn bisection_identifies_the_liar() {
     }
     let mut ended = fixture.ended();
     ended.judges.sort_unstable();
-    assert_eq!(ended.findings, [Finding::Stands, Finding::Refuted]); // `Stands`: not proved wrong
+    assert_eq!(ended.findings, [Finding::NOT_REFUTED, Finding::Refuted]);
     assert_eq!((ended.hosts, ended.call, ended.judges), ([honest, liar], WRONG_FROM, judges));
     assert!(ended.rounds <= 10, "{} rounds", ended.rounds);
     let row = fixture.grid.host_row(liar);
     assert!(matches!(row.state, HostState::Suspended { until: Some(_), .. }), "{:?}", row.state);
-    assert_eq!((row.standing.life, row.counters.invalid), (1, 1)); // `life`: trust epoch
+    assert_eq!((row.epoch(), row.counters.invalid), (1, 1));
 
-    assert_eq!(fixture.grid.unit_row(fixture.unit()).test, Test::Sample);
+    assert_eq!(fixture.grid.unit_row(fixture.unit()).check(), CheckKind::Sample);
     let auditor = fixture.audit();
     assert!(auditor != honest && auditor != liar);
     let unit = fixture.grid.unit_row(fixture.unit());
@@ -85,10 +86,10 @@ fn unresponsive_party_loses_its_trust() {
     let liar = fixture.liar;
     fixture.replay_honestly(fixture.honest);
     fixture.grid.wait(Span::minutes(10));
-    assert_eq!(fixture.ended().findings, [Finding::Stands, Finding::Silent]);
+    assert_eq!(fixture.ended().findings, [Finding::NOT_REFUTED, Finding::TIMED_OUT]);
     let row = fixture.grid.host_row(liar);
-    assert_eq!((row.state, row.standing.life, row.standing.compared), (HostState::Active, 0, 0));
-    assert!(!fixture.grid.unit_row(fixture.unit()).replicas[1].is_voice); // `is_voice`: has a vote
+    assert_eq!((row.state, row.epoch(), row.trust().compared), (HostState::Active, 0, 0));
+    assert!(!fixture.grid.unit_row(fixture.unit()).replicas[1].has_vote());
 
     fixture.audit();
     let unit = fixture.grid.unit_row(fixture.unit());
@@ -105,7 +106,7 @@ fn party_that_contradicts_its_report_is_suspended() {
     let (grant, _) = fixture.question(liar);
     fixture.report(liar, grant, step_success("another lie"));
     fixture.replay_honestly(fixture.honest);
-    assert_eq!(fixture.ended().findings, [Finding::Stands, Finding::Contradicted]);
+    assert_eq!(fixture.ended().findings, [Finding::NOT_REFUTED, Finding::Contradicted]);
     assert!(!fixture.grid.host_row(liar).is_active());
     fixture.audit();
 }
@@ -152,7 +153,7 @@ fn lying_judge_is_outvoted() {
     for judge in more {
         fixture.replay_honestly(judge);
     }
-    assert_eq!(fixture.ended().findings, [Finding::Stands, Finding::Refuted]);
+    assert_eq!(fixture.ended().findings, [Finding::NOT_REFUTED, Finding::Refuted]);
     let row = fixture.grid.host_row(accomplice);
     assert!(matches!(row.state, HostState::Suspended { until: Some(_), .. }), "{:?}", row.state);
     fixture.audit();
@@ -168,9 +169,9 @@ fn absent_judge_is_replaced_without_penalty() {
     let next = fixture.notified_hosts();
     assert_eq!(next.len(), 1);
     assert!(!judges.contains(&next[0]));
-    assert_eq!(fixture.grid.host_row(judges[1]).standing.compared, 50);
+    assert_eq!(fixture.grid.host_row(judges[1]).trust().compared, 50);
     fixture.replay_honestly(next[0]);
-    assert_eq!(fixture.ended().findings, [Finding::Stands, Finding::Refuted]);
+    assert_eq!(fixture.ended().findings, [Finding::NOT_REFUTED, Finding::Refuted]);
     fixture.audit();
 }
 
@@ -190,9 +191,9 @@ fn aborted_replay_is_retried() {
     }
     fixture.report(honest, grant, Outcome::Aborted);
     fixture.lie();
-    assert_eq!(fixture.ended().findings, [Finding::Silent, Finding::Stands]);
+    assert_eq!(fixture.ended().findings, [Finding::TIMED_OUT, Finding::NOT_REFUTED]);
     // Winning by default does not validate the liar's result: the audit is still pending.
-    assert_eq!(fixture.grid.unit_row(fixture.unit()).test, Test::Sample);
+    assert_eq!(fixture.grid.unit_row(fixture.unit()).check(), CheckKind::Sample);
     fixture.grid.cancel(fixture.job);
     fixture.grid.wait(Span::minutes(1));
 }
@@ -232,10 +233,10 @@ fn stalled_dispute_times_out() {
     fixture.grid.wait(Span::minutes(3));
     fixture.grid.take_aborts();
     let ended = fixture.ended();
-    assert!(ended.found_nothing() || ended.findings[1] == Finding::Silent, "{ended:?}");
+    assert!(ended.found_nothing() || ended.findings[1] == Finding::TIMED_OUT, "{ended:?}");
     assert!(fixture.dispute().under_way.is_none());
     let unit = fixture.grid.unit_row(fixture.unit());
-    assert!(unit.turn.is_some(), "another replica is needed"); // `turn`: audit assignment
+    assert!(unit.audit().is_some(), "another replica is needed");
     fixture.grid.cancel(fixture.job);
     fixture.grid.wait(Span::minutes(1));
 }
@@ -257,7 +258,7 @@ fn offline_host_is_not_drawn_into_a_dispute() {
     }
     grid.report(liar, second, step_success("lie"));
     assert_eq!(grid.store.dispute(job.unit(0)).unwrap(), None);
-    assert!(grid.unit_row(job.unit(0)).turn.is_some());
+    assert!(grid.unit_row(job.unit(0)).audit().is_some());
     grid.cancel(job);
     grid.wait(Span::minutes(1));
 }
@@ -270,7 +271,7 @@ fn cancelled_job_ends_its_disputes() {
     fixture.grid.wait(Span(1));
     assert_eq!(fixture.grid.take_aborts(), [(fixture.liar, vec![grant.replica])]);
     assert!(fixture.ended().found_nothing());
-    assert_eq!(fixture.grid.host_row(fixture.liar).standing.compared, 50);
+    assert_eq!(fixture.grid.host_row(fixture.liar).trust().compared, 50);
 }
 
 #[test]
@@ -280,14 +281,17 @@ fn invalid_replay_reports_are_refused() {
     let (grant, replay) = fixture.question(honest);
     let elsewhere = Replay { until_step: replay.until_step + 1, ..replay };
     let refused = fixture.grid.report(honest, grant.replica, replayed(elsewhere, 0, "truth"));
-    assert_eq!(refused, Reported::Refused(Refusal::OtherState(grant.replica)));
+    assert_eq!(refused, Reported::Refused(StateMismatch(grant.replica)));
     let other_host = fixture.liar;
     let refused = fixture.grid.report(other_host, grant.replica, step_success("truth"));
     let wrong_host = Refusal::WrongHost { replica: grant.replica, host: other_host };
     assert_eq!(refused, Reported::Refused(wrong_host));
     let usage = Usage { steps: STEPS_MAX + 1, ..Usage::default() };
     let reply = fixture.grid.report(honest, grant.replica, success_with("truth", usage));
-    let (field, value, min, max) = ("usage.steps", STEPS_MAX + 1, 0, STEPS_MAX);
+    let field = "usage.steps";
+    let value = STEPS_MAX + 1;
+    let min = 0;
+    let max = STEPS_MAX;
     let too_many = Refusal::OutOfBounds { field, value, min, max };
     assert_eq!(reply, Reported::Refused(too_many));
     // The correct report is still accepted, and repeating it is harmless.

@@ -6,13 +6,13 @@ use manyhands_core::account::invite::Role;
 use manyhands_core::api::command::{
     Command, Enrol, Forget, Pardon, Renew, Renewal, ReplicaReport, Report,
 };
-use manyhands_core::api::effect::Effect;
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::id::{HostId, ReplicaId};
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::host::{FORGOTTEN, Host, HostState};
+use manyhands_core::internal::CloseStreamEffect;
 use manyhands_core::query::{Answer, Query, Subject};
 use manyhands_core::store::Store as _;
 use manyhands_core::trust::bisect::Finding;
@@ -35,7 +35,8 @@ fn host_commands(grid: &Grid, host: HostId, replica: ReplicaId) -> Vec<Command> 
     let renewals = vec![Renewal { replica, progress_ppm: 7, checkpoint: None }];
     let reports = vec![ReplicaReport::unsigned(replica, success("truth"))];
     let Host { key, .. } = grid.host_row(host);
-    let (nickname, block) = ("back".to_owned(), None);
+    let nickname = "back".to_owned();
+    let block = None;
     let enrol = Enrol {
         key,
         nickname,
@@ -62,7 +63,7 @@ fn erased_host_loses_its_leases_and_is_refused() {
     let held = grid.lease_one(alice).replica;
     grid.take_effects();
     assert_eq!(forget(&mut grid, alice), forgotten(alice));
-    assert!(grid.take_effects().contains(&Effect::Dismiss { host: alice }));
+    assert!(grid.take_effects().contains(&CloseStreamEffect { host: alice }));
     grid.wait(Span(0));
     assert_eq!(grid.take_aborts(), [(alice, vec![held])]);
     let row = grid.host_row(alice);
@@ -141,7 +142,7 @@ fn results_of_an_erased_host_still_count() {
     let row = grid.host_row(alice);
     assert_eq!((row.counters.valid, row.credit), (1, grid.host_row(bob).credit));
     let Answer::Receipt(receipt) = grid.query(&Query::Receipt(job)) else { panic!("no receipt") };
-    assert_eq!((receipt.vouchers.len(), receipt.volunteers), (2, 2)); // `vouchers`: contributors
+    assert_eq!((receipt.contributors().len(), receipt.volunteers), (2, 2));
     assert_eq!(receipt.isas, ["x86_64".to_owned()].into());
 }
 
@@ -167,7 +168,7 @@ fn erased_host_can_still_be_caught() {
     assert_eq!(grid.assimilate().len(), 3);
     let row = grid.host_row(liar);
     assert!(row.is_suspended() && row.is_forgotten(), "{row:?}");
-    assert_eq!(row.standing.life, 1); // `life`: trust epoch
+    assert_eq!(row.epoch(), 1);
     grid.wait(Span(0));
     let again = grid.lease_one(others[2]).replica;
     assert_eq!(again.unit, vouched.unit(0), "the unit is recomputed");
@@ -192,8 +193,8 @@ fn erasure_and_suspension_are_independent() {
     forget(&mut grid, liar);
     let row = grid.host_row(liar);
     assert_eq!(
-        (row.state, row.standing, row.counters),
-        (before.state, before.standing, before.counters)
+        (row.state, row.trust(), row.counters),
+        (before.state, before.trust(), before.counters)
     );
     grid.wait(Span::hours(24 * 365));
     let row = grid.host_row(liar);
@@ -247,8 +248,8 @@ fn erased_party_counts_as_unresponsive_immediately() {
     let liar = fixture.liar;
     forget(&mut fixture.grid, liar);
     fixture.replay_honestly(fixture.honest);
-    assert_eq!(fixture.ended().findings, [Finding::Stands, Finding::Silent]);
-    assert!(!fixture.grid.unit_row(fixture.unit()).replicas[1].is_voice); // `is_voice`: has a vote
+    assert_eq!(fixture.ended().findings, [Finding::NOT_REFUTED, Finding::TIMED_OUT]);
+    assert!(!fixture.grid.unit_row(fixture.unit()).replicas[1].has_vote());
     fixture.audit();
     assert!(fixture.grid.host_row(liar).is_suspended(), "the audit exposed the lie");
 }
@@ -268,6 +269,6 @@ fn erased_judge_who_lied_is_still_suspended() {
     }
     let row = fixture.grid.host_row(accomplice);
     assert!(row.is_suspended() && row.is_forgotten(), "{row:?}");
-    assert_eq!(row.standing.life, 1);
+    assert_eq!(row.epoch(), 1);
     fixture.audit();
 }

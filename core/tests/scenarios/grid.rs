@@ -124,7 +124,8 @@ impl Grid {
     /// Advances the clock, running each `Expire` timer when it is due.
     pub(crate) fn wait(&mut self, span: Span) {
         let until = self.now.plus(span);
-        let (mut before, mut times) = (self.now, 0);
+        let mut before = self.now;
+        let mut times = 0;
         while let Some(at) = self.timers.first().copied().filter(|at| *at <= until) {
             self.timers.pop_first();
             times = if at.max(self.now) == before { times + 1 } else { 0 };
@@ -164,7 +165,7 @@ impl Grid {
     pub(crate) fn trusted_host(&mut self, compared: u32) -> HostId {
         let id = self.host();
         let mut host = self.host_row(id);
-        host.standing.compared = compared; // `standing`: trust record
+        host.trust_mut().compared = compared;
         self.store.apply(vec![Write::PutHost(Box::new(host))]).unwrap();
         id
     }
@@ -250,10 +251,10 @@ impl Grid {
         &mut self,
         host: HostId,
         count: u16,
-        outlook: AvailabilityForecast, // availability forecast
+        availability: AvailabilityForecast,
     ) -> Leased {
         let block = self.blocks.get(&host).copied();
-        match self.send(Command::Request(Request { host, count, block, outlook })) {
+        match self.send(Command::Request(Request { host, count, block, outlook: availability })) {
             Reply::Leased(leased) => leased,
             other => panic!("{other:?}"),
         }
@@ -365,7 +366,7 @@ impl Grid {
 
     /// The host that was chosen to audit a unit.
     pub(crate) fn auditor(&self, unit: UnitId) -> Option<HostId> {
-        self.unit_row(unit).turn.and_then(|turn| turn.host) // `turn`: audit assignment
+        self.unit_row(unit).audit().and_then(|audit| audit.host)
     }
 
     pub(crate) fn why(&self, subject: Subject) -> String {
@@ -442,7 +443,8 @@ pub(crate) fn draft(name: &str, units: i64, policy: Policy) -> Draft {
 pub(crate) fn submission(draft: Draft) -> Command {
     let digest = Digest::of(format!("{draft:?}").as_bytes());
     let manifest = Manifest::new(draft).unwrap();
-    let (submitter, signature) = (SCIENTIST, Signature([0; 64]));
+    let submitter = SCIENTIST;
+    let signature = Signature([0; 64]);
     let stored_bytes = 1_000;
     Command::Submit(Box::new(Submit {
         manifest,

@@ -1,9 +1,10 @@
 //! A broken host backs off, fails no units, and recovers by itself.
 
-use manyhands_core::api::command::{Command, Enrol};
-use manyhands_core::api::reply::{Idle, Reply};
+use manyhands_core::api::command::Enrol;
+use manyhands_core::api::reply::Idle;
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::{ForecastCommand, ForecastReply};
 use manyhands_core::job::policy::Policy;
 use manyhands_core::query::{Query, Subject};
 use manyhands_core::schedule::forecast::Wait;
@@ -40,7 +41,7 @@ fn error_is_shown_and_reconnecting_ends_the_backoff() {
     let job = grid.job(10, quorum_of(1));
     let host = grid.host();
     fail(&mut grid, host, 2);
-    let Reply::Foreseen(forecast) = grid.send(Command::Foresee(job)) else { panic!() };
+    let ForecastReply(forecast) = grid.send(ForecastCommand(job)) else { panic!() };
     let message = "disk full".to_owned();
     assert_eq!(forecast.waits, Some(Wait::HostErrors { failing: 1, host, message }));
     for subject in [Subject::Host(host), Subject::Unit(job.unit(0))] {

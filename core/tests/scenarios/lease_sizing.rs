@@ -3,12 +3,13 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use manyhands_core::api::command::{Command, Outcome};
+use manyhands_core::api::command::Outcome;
 use manyhands_core::api::effect::Effect;
 use manyhands_core::api::reply::{Idle, Reply, Reported};
 use manyhands_core::api::settings::Settings;
 use manyhands_core::base::id::{HostId, JobId, ReplicaId};
 use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::internal::{ConnectCommand, DisconnectCommand, RecallEffect};
 use manyhands_core::job::policy::Policy;
 use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::unit::replica::{ReplicaState, Usage, Verdict};
@@ -24,9 +25,8 @@ fn metered_grid(hosts: usize) -> (Grid, Vec<HostId>) {
 }
 
 fn connect(grid: &mut Grid, host: HostId, slots: u16) {
-    // `gives_back` is set if the host returns recalled leases.
     let presence = Presence { host, slots, gives_back: true };
-    assert_eq!(grid.send(Command::Come(presence)), Reply::Noted); // `Come`: the host connects
+    assert_eq!(grid.send(ConnectCommand(presence)), Reply::ACK);
 }
 
 /// Reports a success with the given run time.
@@ -50,7 +50,7 @@ fn compute(grid: &mut Grid, hosts: &[HostId], job: JobId, run_time: Span) {
 /// Takes the pending effects, and returns the leases that hosts were asked to return.
 fn take_recalls(grid: &mut Grid) -> Vec<(HostId, ReplicaId)> {
     let recalls = grid.take_effects().into_iter().filter_map(|effect| match effect {
-        Effect::CallBack { host, replicas } => Some(replicas.into_iter().map(move |it| (host, it))),
+        RecallEffect { host, replicas } => Some(replicas.into_iter().map(move |it| (host, it))),
         _ => None,
     });
     recalls.flatten().collect()
@@ -98,14 +98,14 @@ fn host_is_refilled_when_its_queue_is_half_empty() {
     loop {
         let leased = grid.request(hosts[0], 500);
         held.extend(leased.leases.iter().map(|lease| lease.replica));
-        if leased.is_served {
+        if leased.is_queue_full() {
             break;
         }
         let last = held.remove(0);
         answer(&mut grid, hosts[0], last, Span::seconds(1));
     }
     assert_eq!(held.len(), 11, "one running, and ten seconds of work queued");
-    assert_eq!(grid.request(hosts[0], 500).idle, Some(Idle::Served));
+    assert_eq!(grid.request(hosts[0], 500).idle, Some(Idle::QUEUE_FULL));
     grid.take_effects();
     let refilled = |grid: &mut Grid| {
         let host = hosts[0];
@@ -216,7 +216,7 @@ fn last_unit_of_a_disconnected_host_is_duplicated_before_expiry() {
     let (mut grid, hosts) = metered_grid(2);
     let job = grid.job(3, quorum_of(1));
     let lost = grid.lease_one(hosts[1]).replica;
-    grid.send(Command::Go(hosts[1])); // `Go`: the host disconnects
+    grid.send(DisconnectCommand(hosts[1]));
     compute_rest(&mut grid, hosts[0]);
     assert!(!grid.job_row(job).is_ended());
     grid.wait(Span::minutes(3));
@@ -273,7 +273,7 @@ fn late_result_earns_credit_after_its_lease_expired() {
     assert!(grid.job_row(job).is_ended());
     answer(&mut grid, hosts[0], late, Span::seconds(60));
     assert_eq!(grid.host_row(hosts[0]).credit, grid.host_row(hosts[1]).credit);
-    assert_eq!(grid.host_row(hosts[0]).standing.compared, 0, "the result may be copied");
+    assert_eq!(grid.host_row(hosts[0]).trust().compared, 0, "the result may be copied");
 }
 
 /// With a quorum of 1, two different results cannot show which host is wrong.
@@ -364,8 +364,10 @@ fn sweep_does_not_end_with_its_longest_units() {
 #[test]
 fn last_units_of_a_job_are_not_starved_by_a_full_queue() {
     let (mut grid, hosts) = metered_grid(1);
-    let (host, run_time) = (hosts[0], Span::seconds(2));
-    let (few, many) = (grid.job(4, quorum_of(1)), grid.job(600, quorum_of(1)));
+    let host = hosts[0];
+    let run_time = Span::seconds(2);
+    let few = grid.job(4, quorum_of(1));
+    let many = grid.job(600, quorum_of(1));
     let mut queue = VecDeque::new();
     for _ in 0..30 {
         queue.extend(grid.lease(host, 500));

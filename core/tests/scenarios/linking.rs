@@ -21,7 +21,7 @@ fn set_code(grid: &mut Grid, host: HostId, kind: CodeKind, code: Option<Digest>)
 
 fn new_code(grid: &mut Grid, host: HostId, kind: CodeKind) -> Digest {
     let code = Digest::of(format!("{host} {kind:?} {:?}", grid.now).as_bytes());
-    assert_eq!(set_code(grid, host, kind, Some(code)), Reply::Noted);
+    assert_eq!(set_code(grid, host, kind, Some(code)), Reply::ACK);
     code
 }
 
@@ -64,7 +64,7 @@ fn recovery_code_is_rate_limited_and_revocable() {
     assert_eq!((added, join(&mut grid, code)), (29, Err(Refusal::Link(LinkError::TooFast))));
     grid.wait(Span::hours(1));
     join(&mut grid, code).unwrap();
-    assert_eq!(set_code(&mut grid, first, CodeKind::Recovery, None), Reply::Noted);
+    assert_eq!(set_code(&mut grid, first, CodeKind::Recovery, None), Reply::ACK);
     join(&mut grid, code).unwrap_err();
 }
 
@@ -89,7 +89,7 @@ fn merge_removes_a_vote_that_is_still_being_computed() {
     grid.compute(ada, "truth");
     let held = grid.lease_one(alias).replica;
     let code = new_code(&mut grid, ada, CodeKind::Link);
-    assert_eq!(merge(&mut grid, alias, code), Reply::Noted);
+    assert_eq!(merge(&mut grid, alias, code), Reply::ACK);
     grid.succeed(alias, held, "truth");
     assert_eq!(grid.assimilate(), []);
     grid.compute(bob, "truth");
@@ -108,7 +108,7 @@ fn merge_reopens_a_unit_that_one_person_decided_and_keeps_the_credit() {
     assert_eq!(grid.lease(bob, 1), []);
     let earned = [ada, alias].map(|host| grid.host_row(host).credit);
     let code = new_code(&mut grid, ada, CodeKind::Recovery);
-    assert_eq!(merge(&mut grid, alias, code), Reply::Noted);
+    assert_eq!(merge(&mut grid, alias, code), Reply::ACK);
     assert_eq!(grid.job_row(job).counts.done, 0);
     grid.compute(bob, "truth");
     assert_eq!(grid.assimilate(), [job.unit(0)]);
@@ -125,7 +125,7 @@ fn merge_leaves_a_job_finished_if_nobody_could_replace_the_vote() {
     }
     assert_eq!(grid.assimilate().len(), 1);
     let code = new_code(&mut grid, ada, CodeKind::Link);
-    assert_eq!(merge(&mut grid, alias, code), Reply::Noted);
+    assert_eq!(merge(&mut grid, alias, code), Reply::ACK);
     assert_eq!(grid.job_row(job).counts.done, 1);
 }
 
@@ -172,9 +172,9 @@ fn tab_in_a_trusted_account_stays_a_tab() {
     let mut grid = Grid::new();
     let [trusted, _other, tab] = [grid.trusted_host(1_000), grid.host(), grid.tab()];
     let code = new_code(&mut grid, trusted, CodeKind::Recovery);
-    assert_eq!(merge(&mut grid, tab, code), Reply::Noted);
+    assert_eq!(merge(&mut grid, tab, code), Reply::ACK);
     let added = join(&mut grid, code).unwrap();
-    assert_eq!([tab, added].map(|host| grid.host_row(host).standing.compared), [0, 0]);
+    assert_eq!([tab, added].map(|host| grid.host_row(host).trust().compared), [0, 0]);
     grid.job(1, confidence_policy());
     assert_eq!(grid.lease(tab, 1), []);
 }
@@ -182,7 +182,8 @@ fn tab_in_a_trusted_account_stays_a_tab() {
 #[test]
 fn tab_needs_the_public_invite_to_add_a_worker() {
     let mut grid = Grid::with(Settings { open_enrolment: false, ..unmetered_settings() });
-    let (tab, code) = (grid.tab(), Digest([1; 32]));
+    let tab = grid.tab();
+    let code = Digest([1; 32]);
     let by = grid.host_row(tab).key;
     let personal = grid.invite(Role::Host { volunteer: Some("ada".to_owned()) }, 1);
     let public = grid.invite(Role::Host { volunteer: None }, 1);
@@ -192,7 +193,7 @@ fn tab_needs_the_public_invite_to_add_a_worker() {
     for invite in [None, Some(personal)] {
         assert_eq!(set(invite), Reply::Refused(Refusal::InviteNeeded));
     }
-    assert_eq!(set(Some(public)), Reply::Noted);
+    assert_eq!(set(Some(public)), Reply::ACK);
     let worker = join(&mut grid, code).unwrap();
     assert_eq!(grid.host_row(worker).owner(), grid.host_row(tab).owner());
 }

@@ -169,7 +169,7 @@ fn units_started_out_of_order_are_skipped_incrementally() {
     let requests = [(hosts[0], 1), (hosts[1], 100), (hosts[0], 99), (hosts[0], 1)];
     let ahead = requests.map(|(host, count)| {
         grid.lease(host, count);
-        grid.job_row(job).begun_ahead
+        grid.job_row(job).started_ahead()
     });
     assert_eq!(ahead, [0, 100, 1, 0]);
 }
@@ -185,7 +185,7 @@ fn job_with_a_confidence_ignores_locality() {
         let (replica, _) = lease_with_file(&mut grid, hosts[nth as usize % 3], job);
         assert_eq!(replica.unit.index, order.index(nth, 200));
     }
-    assert_eq!(grid.job_row(job).begun_ahead, 0);
+    assert_eq!(grid.job_row(job).started_ahead(), 0);
 }
 
 /// Counts file downloads until the job ends. Hosts of varying speed request `count` units each.

@@ -63,7 +63,9 @@ fn one_host_that_reaches_a_limit_twice_does_not_fail_a_unit() {
     grid.take_aborts();
     let retaken = next_attempt(&mut grid, slow).replica;
     let limit = MachineLimit::CpuTime;
-    let (error, message, usage) = (limit.digest(), limit.to_string(), Usage::default());
+    let error = limit.digest();
+    let message = limit.to_string();
+    let usage = Usage::default();
     let outcome = Outcome::AppError { error, message, usage };
     for replica in [expired, retaken] {
         assert_eq!(grid.report(slow, replica, outcome.clone()), Reported::Accepted);
@@ -122,11 +124,14 @@ fn raised_limits_apply_to_retried_units_on_capable_hosts() {
         let enrol = Enrol { capabilities, ..grid.enrolment(None) };
         let other = grid.enrol(enrol);
         let lease = grid.lease_one(other);
-        assert_eq!((lease.replica.unit, lease.raised), (job.unit(1), RaisedLimits::default()));
+        assert_eq!(
+            (lease.replica.unit, lease.raised_limits()),
+            (job.unit(1), RaisedLimits::default())
+        );
         grid.report(other, lease.replica, Outcome::Returned);
     }
     let lease = grid.lease_one(host);
-    assert_eq!((lease.replica.unit, lease.raised), (job.unit(0), raised));
+    assert_eq!((lease.replica.unit, lease.raised_limits()), (job.unit(0), raised));
 }
 
 #[test]

@@ -58,8 +58,8 @@ fn pardon_restores_credit_for_confirmed_results() {
     assert_eq!(grid.assimilate(), [before.unit(0), before.unit(1)]);
 
     let row = grid.host_row(alice);
-    assert_eq!((row.state, row.standing.compared), (HostState::Active, 0));
-    assert_eq!((row.standing.life, row.standing.pardoned), (1, 1)); // `life`: trust epoch
+    assert_eq!((row.state, row.trust().compared), (HostState::Active, 0));
+    assert_eq!((row.epoch(), row.trust().pardoned), (1, 1));
     let pardoned = Decided { at: grid.now, reason: "memory replaced".to_owned() };
     assert_eq!(row.pardoned.as_deref(), Some(&pardoned));
     grid.restart();
@@ -92,7 +92,7 @@ fn pardoned_host_is_on_probation() {
     let plan = Plan::new(&CONFIDENCE);
     let mut grid = Grid::new();
     let alice = grid.trusted_host(plan.probation);
-    for _ in 0..plan.founders() {
+    for _ in 0..plan.trusted_parties_min() {
         grid.trusted_host(plan.probation);
     }
     let [bob, carol] = [grid.host(), grid.host()];

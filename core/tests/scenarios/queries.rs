@@ -1,13 +1,11 @@
 //! Read-only queries: receipts, forecasts, outputs and `why` explanations.
 
-use manyhands_core::api::command::Command;
 use manyhands_core::api::refusal::Refusal;
-use manyhands_core::api::reply::Reply;
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::{ForecastCommand, ForecastReply, WaitForVolunteer};
 use manyhands_core::job::policy::Policy;
 use manyhands_core::query::{Answer, Query, Subject};
-use manyhands_core::schedule::forecast::Wait;
 
 use crate::grid::{Grid, host_error, quorum_of};
 
@@ -15,8 +13,10 @@ use crate::grid::{Grid, host_error, quorum_of};
 fn receipt_lists_only_hosts_with_valid_results() {
     let mut grid = Grid::new();
     let job = grid.job(2, quorum_of(2));
-    let (ada_1, ada_2, bob, eve) =
-        (grid.volunteer_host("ada"), grid.volunteer_host("ada"), grid.host(), grid.host());
+    let ada_1 = grid.volunteer_host("ada");
+    let ada_2 = grid.volunteer_host("ada");
+    let bob = grid.host();
+    let eve = grid.host();
     for (host, text) in [(ada_1, "42"), (eve, "43"), (bob, "42"), (ada_2, "42")] {
         grid.compute_up_to(host, 1, text);
     }
@@ -31,7 +31,8 @@ fn receipt_lists_only_hosts_with_valid_results() {
             grid.job_row(job).name
         )
     );
-    let hosts: Vec<HostId> = receipt.vouchers.iter().map(|voucher| voucher.host).collect();
+    let hosts: Vec<HostId> =
+        receipt.contributors().iter().map(|contributor| contributor.host).collect();
     assert_eq!(hosts, [ada_1, bob]);
 }
 
@@ -44,8 +45,8 @@ fn forecast_reports_a_missing_tiebreaker() {
         let host = grid.host();
         grid.compute(host, text);
     }
-    let Reply::Foreseen(forecast) = grid.send(Command::Foresee(job)) else { panic!() };
-    assert_eq!(forecast.waits, Some(Wait::Newcomer { joined: 2 }));
+    let ForecastReply(forecast) = grid.send(ForecastCommand(job)) else { panic!() };
+    assert_eq!(forecast.waits, Some(WaitForVolunteer { joined: 2 }));
     grid.take_effects();
 }
 

@@ -1,11 +1,11 @@
 //! Quorums: which result is accepted, and which hosts may vote.
 
-use manyhands_core::api::effect::Effect;
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Idle, Reply, Reported};
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::time::Span;
 use manyhands_core::host::HostState;
+use manyhands_core::internal::RecallEffect;
 use manyhands_core::job::policy::Policy;
 use manyhands_core::unit::replica::Verdict;
 use manyhands_core::unit::{FailReason, UnitState};
@@ -114,7 +114,8 @@ fn liar_is_suspended() {
         grid.compute_up_to(host, 3, "truth");
     }
     assert_eq!(grid.assimilate().len(), 3);
-    let (suspended_at, until) = (grid.now, Some(grid.now.plus(Span::hours(24))));
+    let suspended_at = grid.now;
+    let until = Some(grid.now.plus(Span::hours(24)));
     let unit = Some(job.unit(2));
     let state = HostState::Suspended { suspended_at, until, unit };
     assert_eq!(grid.host_row(mallory).state, state);
@@ -154,7 +155,7 @@ fn unneeded_replica_is_recalled() {
     let third = grid.lease_one(bob).replica;
     grid.succeed(slow, late, "42");
     assert_eq!(grid.assimilate(), [job.unit(0)]);
-    let recall = Effect::CallBack { host: bob, replicas: vec![third] }; // `CallBack`: recall
+    let recall = RecallEffect { host: bob, replicas: vec![third] };
     assert!(grid.take_effects().contains(&recall));
     grid.succeed(bob, third, "42");
     assert_eq!(grid.host_row(bob).credit, grid.host_row(alice).credit);
@@ -181,7 +182,11 @@ fn repeated_requests_find_work_behind_ineligible_units() {
     for _ in 0..300 {
         let leased = grid.request(first, 30);
         assert_eq!(leased.idle.is_some(), leased.leases.is_empty());
-        assert!(leased.idle.is_none_or(|idle| idle == Idle::NotAllSeen), "{:?}", leased.idle);
+        assert!(
+            leased.idle.is_none_or(|idle| idle == Idle::SEARCH_INCOMPLETE),
+            "{:?}",
+            leased.idle
+        );
         found += leased.leases.len();
         if found == 30 {
             return;

@@ -14,6 +14,7 @@ use manyhands_core::base::id::{HostId, JobId, ReplicaId};
 use manyhands_core::base::time::Span;
 use manyhands_core::host::lease::Replay;
 use manyhands_core::host::volunteer::CodeKind;
+use manyhands_core::internal::{ConnectCommand, DisconnectCommand};
 use manyhands_core::job::policy::Policy;
 use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::trust::{Confidence, Plan};
@@ -45,8 +46,8 @@ enum Step {
     Retry { job: u8 },
     Forget { host: u8 },
     Merge { from: u8, into: u8 },
-    Come { host: u8, slots: u8 },
-    Go { host: u8 },
+    Connect { host: u8, slots: u8 },
+    Disconnect { host: u8 },
     Restart,
 }
 
@@ -74,8 +75,8 @@ fn step() -> impl Strategy<Value = Step> {
         3 => Just(Step::Assimilate),
         1 => any::<u8>().prop_map(|job| Step::Cancel { job }),
         2 => any::<u8>().prop_map(|job| Step::Retry { job }),
-        1 => (any::<u8>(), 0..4_u8).prop_map(|(host, slots)| Step::Come { host, slots }),
-        1 => any::<u8>().prop_map(|host| Step::Go { host }),
+        1 => (any::<u8>(), 0..4_u8).prop_map(|(host, slots)| Step::Connect { host, slots }),
+        1 => any::<u8>().prop_map(|host| Step::Disconnect { host }),
         1 => Just(Step::Restart),
     ]
 }
@@ -99,7 +100,7 @@ fn step_with_merges() -> impl Strategy<Value = Step> {
 struct World {
     grid: Grid,
     hosts: Vec<HostId>,
-    founders: usize,
+    trusted: usize,
     jobs: Vec<JobId>,
     /// Every lease ever granted, which allows late and repeated reports.
     leases: Vec<(HostId, ReplicaId)>,
@@ -109,13 +110,13 @@ struct World {
 
 impl World {
     /// Starts with `founders` trusted hosts. `invalid_max` invalid results suspend a host.
-    fn new(invalid_max: u32, founders: u32) -> Self {
+    fn new(invalid_max: u32, trusted: u32) -> Self {
         let settings = Settings { open_enrolment: true, invalid_max, ..Settings::default() };
         let mut grid = Grid::with(settings);
-        let hosts: Vec<HostId> = (0..founders).map(|_| grid.trusted_host(50)).collect();
+        let hosts: Vec<HostId> = (0..trusted).map(|_| grid.trusted_host(50)).collect();
         Self {
             grid,
-            founders: hosts.len(),
+            trusted: hosts.len(),
             hosts,
             jobs: Vec::new(),
             leases: Vec::new(),
@@ -179,15 +180,19 @@ impl World {
                 self.grid.send(Command::Forget(Forget { key }));
             }
             Step::Merge { from, into } => self.merge(from, into),
-            Step::Come { host, slots } => {
+            Step::Connect { host, slots } => {
                 let Some(host) = pick(&self.hosts, host) else { return };
-                let (slots, gives_back) = (slots.into(), slots > 1);
-                // `Come` connects the host, which returns recalled leases if `gives_back`.
-                self.grid.send(Command::Come(Presence { host, slots, gives_back }));
+                let supports_recall = slots > 1;
+                let slots = slots.into();
+                self.grid.send(ConnectCommand(Presence {
+                    host,
+                    slots,
+                    gives_back: supports_recall,
+                }));
             }
-            Step::Go { host } => {
+            Step::Disconnect { host } => {
                 let Some(host) = pick(&self.hosts, host) else { return };
-                self.grid.send(Command::Go(host)); // `Go`: the host disconnects
+                self.grid.send(DisconnectCommand(host));
             }
             Step::Restart => self.grid.restart(),
         }
@@ -214,7 +219,8 @@ impl World {
             return;
         };
         let [from, by] = [from, into].map(|host| self.grid.host_row(host).key);
-        let (kind, code) = (CodeKind::Recovery, Digest(by.0));
+        let kind = CodeKind::Recovery;
+        let code = Digest(by.0);
         self.grid.send(Command::SetCode(SetCode { by, kind, code: Some(code), invite: None }));
         let enrol = self.grid.enrolment(Some(code));
         if let Reply::Enrolled { host, .. } = self.grid.send(Command::Enrol(enrol)) {
@@ -287,8 +293,8 @@ impl World {
 
     /// Lets honest hosts compute promptly, and asserts that every job ends.
     fn finish(mut self) {
-        let founders = self.hosts[..self.founders].iter().copied();
-        let mut hosts: Vec<HostId> = founders.collect();
+        let trusted = self.hosts[..self.trusted].iter().copied();
+        let mut hosts: Vec<HostId> = trusted.collect();
         hosts.extend((0..12).map(|_| self.grid.host()));
         for _ in 0..200 {
             self.grid.assimilate();
@@ -351,28 +357,28 @@ proptest! {
     #[test]
     fn invariants_hold_and_jobs_end_for_any_commands(
         invalid_max in 1..4_u32,
-        founders in prop_oneof![Just(0_u32), Just(Plan::new(&CONFIDENCE).founders() + 2)],
+        trusted in prop_oneof![Just(0_u32), Just(Plan::new(&CONFIDENCE).trusted_parties_min() + 2)],
         steps in prop::collection::vec(step(), 1..120),
     ) {
-        World::new(invalid_max, founders).play(steps);
+        World::new(invalid_max, trusted).play(steps);
     }
 
     #[test]
     fn invariants_hold_and_jobs_end_with_erased_hosts(
         invalid_max in 1..4_u32,
-        founders in prop_oneof![Just(0_u32), Just(Plan::new(&CONFIDENCE).founders() + 2)],
+        trusted in prop_oneof![Just(0_u32), Just(Plan::new(&CONFIDENCE).trusted_parties_min() + 2)],
         steps in prop::collection::vec(step_with_erasure(), 1..120),
     ) {
-        World::new(invalid_max, founders).play(steps);
+        World::new(invalid_max, trusted).play(steps);
     }
 
     #[test]
     fn invariants_hold_and_jobs_end_with_merged_accounts(
         invalid_max in 1..4_u32,
-        founders in prop_oneof![Just(0_u32), Just(Plan::new(&CONFIDENCE).founders() + 2)],
+        trusted in prop_oneof![Just(0_u32), Just(Plan::new(&CONFIDENCE).trusted_parties_min() + 2)],
         steps in prop::collection::vec(step_with_merges(), 1..120),
     ) {
-        World::new(invalid_max, founders).play(steps);
+        World::new(invalid_max, trusted).play(steps);
     }
 
     #[test]

@@ -43,7 +43,7 @@ fn catching_a_liar_reopens_finished_jobs() {
     let Answer::Receipt(receipt) = grid.query(&Query::Receipt(job)) else { panic!("no receipt") };
     let line = receipt.to_string();
     assert!(line.contains("2 units recomputed"), "{line}");
-    assert!(receipt.vouchers.iter().all(|voucher| voucher.host != mallory), "{line}");
+    assert!(receipt.contributors().iter().all(|contributor| contributor.host != mallory), "{line}");
 }
 
 /// The liar loses the credit immediately and only once; the accomplice loses it when outvoted.
@@ -64,12 +64,13 @@ fn credit_for_lies_is_revoked() {
     assert_eq!(credit(&grid, [mallory, eve, alice, bob]), [0, 0, 5_000, 5_000]);
 
     let rows = ledger(&grid);
-    let taken: Vec<_> = rows.iter().filter(|row| row.entry.kind == Kind::TakeBack).collect();
+    let taken: Vec<_> = rows.iter().filter(|row| row.entry.kind == Kind::REVOCATION).collect();
     let hosts: Vec<_> = taken.iter().map(|row| row.entry.host).collect();
     assert_eq!(hosts, [mallory, mallory, eve, eve]);
     let Answer::Receipt(receipt) = grid.query(&Query::Receipt(job)) else { panic!("no receipt") };
-    let vouchers: Vec<_> = receipt.vouchers.iter().map(|voucher| voucher.host).collect();
-    assert_eq!(vouchers, [alice, bob]);
+    let contributors: Vec<_> =
+        receipt.contributors().iter().map(|contributor| contributor.host).collect();
+    assert_eq!(contributors, [alice, bob]);
 }
 
 /// One liar's suspension has reopened the unit when the second liar is caught. The second liar

@@ -24,7 +24,8 @@ fn job_with_lost_output() -> (Grid, UnitId, [HostId; 2]) {
 #[test]
 fn one_voter_recomputes_and_the_job_stays_finished() {
     let (mut grid, unit, [ada, bob]) = job_with_lost_output();
-    let (job, canonical) = (grid.job_row(unit.job), grid.unit_row(unit).canonical().cloned());
+    let job = grid.job_row(unit.job);
+    let canonical = grid.unit_row(unit).canonical().cloned();
     let replica = grid.lease_one(ada).replica;
     grid.send(Command::Repair(vec![unit]));
     assert_eq!(grid.lease(bob, 1), []);
@@ -33,7 +34,7 @@ fn one_voter_recomputes_and_the_job_stays_finished() {
     assert_eq!((after.state, after.ended_at), (JobState::Finished, job.ended_at));
     assert_eq!(grid.unit_row(unit).canonical().cloned(), canonical);
     assert_eq!(grid.unit_row(unit).voters().count(), 2);
-    assert_eq!(grid.host_row(ada).standing, grid.host_row(bob).standing);
+    assert_eq!(grid.host_row(ada).trust(), grid.host_row(bob).trust());
     assert_eq!(grid.lease(bob, 1), []);
 }
 

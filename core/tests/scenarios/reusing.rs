@@ -3,14 +3,14 @@
 mod matching;
 
 use manyhands_core::account::quota::Change;
-use manyhands_core::api::command::{Allot, Command, Delete, Extend, Outcome};
-use manyhands_core::api::effect::Effect;
+use manyhands_core::api::command::{Command, Delete, Extend, Outcome};
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::key::Key;
 use manyhands_core::base::limits::REUSE_BATCH;
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::{PromptEffect, QuotaExceeded, SetQuota, SetQuotaCommand};
 use manyhands_core::job::JobState;
 use manyhands_core::job::manifest::{Draft, Manifest, Values};
 use manyhands_core::job::reuse::ReuseMap;
@@ -68,7 +68,8 @@ fn delete(grid: &mut Grid, job: JobId) -> Reply {
 #[test]
 fn only_new_and_failed_units_are_computed_and_paid() {
     let mut grid = Grid::new();
-    let (source, hosts) = (grid.job(3, quorum_of(2)), [grid.host(), grid.host()]);
+    let source = grid.job(3, quorum_of(2));
+    let hosts = [grid.host(), grid.host()];
     for host in hosts {
         let replica = grid.lease_one(host).replica;
         grid.report(host, replica, app_error("no"));
@@ -90,7 +91,8 @@ fn only_new_and_failed_units_are_computed_and_paid() {
 #[test]
 fn copying_resumes_after_a_restart_and_protects_its_source() {
     let mut grid = Grid::new();
-    let (source, host) = (grid.job(250, quorum_of(1)), grid.host());
+    let source = grid.job(250, quorum_of(1));
+    let host = grid.host();
     compute(&mut grid, &[host], "old");
     let (job, map) = start_extension(&mut grid, source, 1, 251);
     let batch = next_batch(&grid, job, &map).unwrap();
@@ -108,7 +110,8 @@ fn copying_resumes_after_a_restart_and_protects_its_source() {
 #[test]
 fn cancelling_stops_the_copy_and_an_open_job_can_start_one() {
     let mut grid = Grid::new();
-    let (source, host) = (grid.job(3, quorum_of(1)), grid.host());
+    let source = grid.job(3, quorum_of(1));
+    let host = grid.host();
     compute(&mut grid, &[host], "old");
     let (job, map) = start_extension(&mut grid, source, 1, 4);
     let batch = next_batch(&grid, job, &map).unwrap();
@@ -125,11 +128,12 @@ fn cancelling_stops_the_copy_and_an_open_job_can_start_one() {
 #[test]
 fn host_is_notified_to_retry_while_reused_units_are_skipped() {
     let mut grid = Grid::new();
-    let (source, host) = (grid.job(1_100, quorum_of(1)), grid.host());
+    let source = grid.job(1_100, quorum_of(1));
+    let host = grid.host();
     compute(&mut grid, &[host, host], "old");
     extend(&mut grid, source, 0, 1_101);
     assert_eq!(compute(&mut grid, &[host], "new"), [0]);
-    assert!(grid.take_effects().contains(&Effect::Turn { host })); // `Turn`: a prompt
+    assert!(grid.take_effects().contains(&PromptEffect { host }));
     assert_eq!(compute(&mut grid, &[host], "new"), [1_101]);
 }
 
@@ -184,12 +188,13 @@ fn confidence_job_audits_only_its_new_units() {
     assert_eq!(grid.send(early), Reply::Refused(Refusal::NotAudited(source)));
     crowd.work_until_done(&mut grid, source, 4);
 
-    let (job, newcomer) = (extend(&mut grid, source, -4, 35), grid.host());
+    let job = extend(&mut grid, source, -4, 35);
+    let newcomer = grid.host();
     assert_eq!(grid.lease(newcomer, 9), []);
     crowd.work_until_done(&mut grid, job, 4);
     let Answer::Receipt(receipt) = grid.query(&Query::Receipt(job)) else { panic!("no receipt") };
     let reached = receipt.reached.unwrap();
-    assert_eq!((receipt.reused, reached.believed), (30, 10)); // `believed`: accepted results
+    assert_eq!((receipt.reused, reached.accepted()), (30, 10));
     assert_eq!(reached.error_ppb, u64::from(reached.confidence.error_ppb));
 
     let subset = extend(&mut grid, source, 2, 9);
@@ -200,16 +205,17 @@ fn confidence_job_audits_only_its_new_units() {
 #[test]
 fn source_must_have_the_same_submitter_and_fit_the_storage_quota() {
     let mut grid = Grid::new();
-    let (source, host) = (grid.job(1, quorum_of(1)), grid.host());
+    let source = grid.job(1, quorum_of(1));
+    let host = grid.host();
     compute(&mut grid, &[host], &"x".repeat(5_000));
     let (extend, _) = extension(&grid, source, 1, 2);
     let mut foreign = extend.clone();
     foreign.submit.submitter = Key([8; 32]);
     assert_eq!(grid.send(Command::Extend(foreign)), Reply::Refused(Refusal::NotSubmitter(source)));
     let changes = vec![Change::StoredBytesMax(Some(9_000))];
-    grid.send(Command::Allot(Allot { scientist: SCIENTIST, changes })); // `Allot`: changes a quota
+    grid.send(SetQuotaCommand(SetQuota { scientist: SCIENTIST, changes }));
     let reply = grid.send(Command::Extend(extend.clone()));
-    assert!(matches!(reply, Reply::Refused(Refusal::Reached(_)))); // `Reached`: quota
+    assert!(matches!(reply, Reply::Refused(QuotaExceeded(_))));
     delete(&mut grid, source);
     assert_eq!(grid.send(Command::Extend(extend)), Reply::Refused(Refusal::Deleted(source)));
 }

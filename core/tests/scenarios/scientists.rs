@@ -4,14 +4,17 @@ use std::collections::BTreeMap;
 
 use manyhands_core::account::invite::Role;
 use manyhands_core::account::quota::{Change, Quota};
-use manyhands_core::api::command::{Allot, Cancel, Command, Submit};
+use manyhands_core::api::command::{Cancel, Command, Submit};
 use manyhands_core::api::effect::Effect;
-use manyhands_core::api::refusal::{Reached, Refusal};
+use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Idle, Reply, Reported};
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::{
+    ExceededQuota, ForecastCommand, ForecastReply, QuotaExceeded, SetQuota, SetQuotaCommand,
+};
 use manyhands_core::job::Job;
 use manyhands_core::job::policy::Policy;
 use manyhands_core::query::{Answer, Query};
@@ -47,12 +50,12 @@ fn job(grid: &mut Grid, submitter: Key, name: &str, policy: Policy) -> JobId {
 }
 
 fn change_quota(grid: &mut Grid, scientist: Key, change: Change) -> Reply {
-    grid.send(Command::Allot(Allot { scientist, changes: vec![change] }))
+    grid.send(SetQuotaCommand(SetQuota { scientist, changes: vec![change] }))
 }
 
 fn waits(grid: &mut Grid, job: JobId) -> Option<Wait> {
-    match grid.send(Command::Foresee(job)) {
-        Reply::Foreseen(forecast) => forecast.waits,
+    match grid.send(ForecastCommand(job)) {
+        ForecastReply(forecast) => forecast.waits,
         other => panic!("{other:?}"),
     }
 }
@@ -106,8 +109,8 @@ fn quota_limits_open_jobs() {
     change_quota(&mut grid, BOB, Change::JobsMax(Some(1)));
     let first = job(&mut grid, BOB, "first", quorum_of(1));
     let refused = submit(&mut grid, BOB, "second", 0, quorum_of(1));
-    let reached = Reached::Jobs { name: "Bob".to_owned(), open: 1, max: 1 };
-    assert_eq!(refused, Reply::Refused(Refusal::Reached(reached)));
+    let reached = ExceededQuota::Jobs { name: "Bob".to_owned(), open: 1, max: 1 };
+    assert_eq!(refused, Reply::Refused(QuotaExceeded(reached)));
     // Resubmitting an existing job still succeeds.
     let again = submit(&mut grid, BOB, "first", 1_000, quorum_of(1));
     assert_eq!(again, Reply::Submitted { job: first, is_new: false });
@@ -124,9 +127,9 @@ fn job_over_the_storage_quota_is_refused() {
     change_quota(&mut grid, BOB, Change::StoredBytesMax(Some(5_000)));
     assert!(matches!(submit(&mut grid, BOB, "a", 3_000, quorum_of(1)), Reply::Submitted { .. }));
     let reached =
-        Reached::Stored { name: "Bob".to_owned(), held: 3_000, max: 5_000, needed: 2_001 };
+        ExceededQuota::Stored { name: "Bob".to_owned(), held: 3_000, max: 5_000, needed: 2_001 };
     let refused = submit(&mut grid, BOB, "b", 2_001, quorum_of(1));
-    assert_eq!(refused, Reply::Refused(Refusal::Reached(reached)));
+    assert_eq!(refused, Reply::Refused(QuotaExceeded(reached)));
     assert!(matches!(submit(&mut grid, BOB, "c", 2_000, quorum_of(1)), Reply::Submitted { .. }));
 }
 
@@ -182,8 +185,7 @@ fn quota_limits_units_in_progress() {
     let [host, other] = [grid.host(), grid.host()];
     let leased = grid.lease(host, 8);
     assert_eq!(leased.len(), 3);
-    // `Bounded` means that the quota of started units is reached.
-    assert_eq!(grid.request(host, 1).idle, Some(Idle::Bounded));
+    assert_eq!(grid.request(host, 1).idle, Some(Idle::AT_QUOTA));
     let waits = [first, second].map(|job| waits(&mut grid, job));
     assert!(waits.contains(&Some(Wait::Units { begun: 3, max: 3 })), "{waits:?}");
     let replicas = grid.lease(other, 8);
@@ -215,7 +217,7 @@ fn operator_can_query_each_scientists_usage() {
         .map(|it| (&*it.account.name, it.jobs_open, it.units_begun, it.stored_bytes))
         .collect();
     assert_eq!(seen, [("Ada", 0, 0, 0), ("Bob", 2, 3, 2_000)]);
-    assert_eq!(scientists[1].account.terms, Quota { units_max: Some(7), ..Quota::default() });
+    assert_eq!(scientists[1].account.quota(), Quota { units_max: Some(7), ..Quota::default() });
 }
 
 #[test]
@@ -226,6 +228,6 @@ fn invalid_quota_change_is_refused() {
     assert_eq!(refused, Reply::Refused(Refusal::UnknownScientist(unknown)));
     let refused = change_quota(&mut grid, BOB, Change::Share(u32::MAX));
     assert!(matches!(refused, Reply::Refused(Refusal::OutOfBounds { field: "share", .. })));
-    let refused = grid.send(Command::Allot(Allot { scientist: BOB, changes: Vec::new() }));
+    let refused = grid.send(SetQuotaCommand(SetQuota { scientist: BOB, changes: Vec::new() }));
     assert!(matches!(refused, Reply::Refused(Refusal::BatchSize { what: "changes", .. })));
 }

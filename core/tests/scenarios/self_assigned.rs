@@ -5,11 +5,13 @@ use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Claimed, Reply, Reported};
 use manyhands_core::base::id::{HostId, JobId, ReplicaId, UnitId};
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::{
+    CheckKind, CommitmentMismatch, HostNotTrusted, SelfAssignmentDisabled,
+};
 use manyhands_core::job::JobState;
 use manyhands_core::job::policy::Policy;
 use manyhands_core::query::Subject;
 use manyhands_core::trust::Plan;
-use manyhands_core::trust::job_stats::Test;
 use manyhands_core::trust::statement::Class;
 use manyhands_core::unit::UnitState;
 use manyhands_core::worker::self_assign::{Commitment, Salt};
@@ -32,8 +34,9 @@ fn class(text: &str) -> Class {
 
 /// Claims `units`, committing to the result `text` for each.
 fn claim(grid: &mut Grid, host: HostId, job: JobId, units: &[u32], text: &str) -> Reply {
-    let (manifest, key) = (grid.job_row(job).manifest, grid.host_row(host).key);
-    let seal = |unit| Commitment::new(manifest, unit, key, class(text), &SALT).sealed;
+    let manifest = grid.job_row(job).manifest;
+    let key = grid.host_row(host).key;
+    let seal = |unit| Commitment::new(manifest, unit, key, class(text), &SALT).result_hash();
     let units = units.iter().map(|unit| (*unit, seal(*unit))).collect();
     grid.send(Command::Claim(Claim { host, block: None, job, units }))
 }
@@ -76,7 +79,7 @@ fn claimed_units_are_leased_and_always_checked_by_a_second_host() {
         assert_eq!(grid.unit_row(replica.unit).ready_at, None);
         assert_eq!(report(&mut grid, hosts[0], replica, "truth", SALT), Reported::Accepted);
         let unit = grid.unit_row(replica.unit);
-        assert_eq!((unit.state, unit.test), (UnitState::Open, Test::Second));
+        assert_eq!((unit.state.clone(), unit.check()), (UnitState::Open, CheckKind::RECHECK));
         let second = choose_auditor(&mut grid, replica.unit);
         assert_ne!(second, hosts[0]);
         let second_lease = grid.lease_one(second).replica;
@@ -158,8 +161,7 @@ fn scheduler_skips_claimed_units() {
 fn result_that_differs_from_the_commitment_is_refused() {
     let (mut grid, hosts, job) = grid(40);
     let (leases, _) = claimed(&mut grid, hosts[0], job, &[3], "truth");
-    // `NotAsSealed` means that the result differs from the host's commitment.
-    let refused = Reported::Refused(Refusal::NotAsSealed(leases[0]));
+    let refused = Reported::Refused(CommitmentMismatch(leases[0]));
     assert_eq!(report(&mut grid, hosts[0], leases[0], "lie", SALT), refused);
     assert_eq!(report(&mut grid, hosts[0], leases[0], "truth", [8; 32]), refused);
     assert_eq!(grid.report(hosts[0], leases[0], success("truth")), refused);
@@ -171,11 +173,10 @@ fn claim_needs_a_trusted_host_a_confidence_and_a_bootstrapped_grid() {
     let (mut grid, hosts, job) = grid(40);
     let newcomer = grid.host();
     let refused = claim(&mut grid, newcomer, job, &[3], "truth");
-    // `NoStanding` means that the host is not trusted yet.
-    assert_eq!(refused, Reply::Refused(Refusal::NoStanding { host: newcomer, job }));
+    assert_eq!(refused, Reply::Refused(HostNotTrusted { host: newcomer, job }));
     let quorum = grid.job(40, Policy::default());
     let refused = claim(&mut grid, hosts[0], quorum, &[3], "truth");
-    assert_eq!(refused, Reply::Refused(Refusal::NotSelfChosen(quorum)));
+    assert_eq!(refused, Reply::Refused(SelfAssignmentDisabled(quorum)));
     let absurd: Vec<u32> = (0..10_001).collect();
     assert!(matches!(
         claim(&mut grid, hosts[0], job, &absurd, "truth"),
@@ -184,9 +185,9 @@ fn claim_needs_a_trusted_host_a_confidence_and_a_bootstrapped_grid() {
     let mut young = Grid::new();
     let hosts: Vec<HostId> = (0..4).map(|_| young.trusted_host(50)).collect();
     let job = young.job(40, confidence_policy());
-    assert!(hosts.len() < Plan::new(&CONFIDENCE).founders() as usize);
+    assert!(hosts.len() < Plan::new(&CONFIDENCE).trusted_parties_min() as usize);
     let refused = claim(&mut young, hosts[0], job, &[3], "truth");
-    assert_eq!(refused, Reply::Refused(Refusal::NoStanding { host: hosts[0], job }));
+    assert_eq!(refused, Reply::Refused(HostNotTrusted { host: hosts[0], job }));
 }
 
 #[test]

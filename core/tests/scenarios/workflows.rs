@@ -4,7 +4,7 @@ mod study;
 
 use manyhands_core::account::quota::Change;
 use manyhands_core::api::command::{
-    Allot, Cancel, Command, DefineWorkflow, Delete, Outcome, ReplicaReport,
+    Cancel, Command, DefineWorkflow, Delete, Outcome, ReplicaReport,
 };
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::Reply;
@@ -12,6 +12,7 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{JobId, UnitId};
 use manyhands_core::base::limits::UPDATE_READS;
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::{SetQuota, SetQuotaCommand};
 use manyhands_core::job::JobState;
 use manyhands_core::job::manifest::dependency::AxisMatch;
 use manyhands_core::job::policy::Policy;
@@ -125,7 +126,9 @@ fn unit_is_released_when_its_predecessor_is_done() {
 #[test]
 fn colluders_in_generation_3_caught_after_generation_20_change_nothing() {
     let mut study = Study::new(2, 20);
-    let (pair, honest, lie) = (study.hosts::<2>(), study.hosts::<2>(), RUN.unit(2 * 2));
+    let pair = study.hosts::<2>();
+    let honest = study.hosts::<2>();
+    let lie = RUN.unit(2 * 2);
     while study.result(lie).is_none() {
         study.round(&pair, lie_about(lie));
     }
@@ -142,7 +145,7 @@ fn colluders_in_generation_3_caught_after_generation_20_change_nothing() {
     assert!(study.grid.host_row(pair[1]).is_suspended());
     assert!(!study.computed.contains(&RUN.unit(39)), "the other trajectory is kept");
     let host = study.grid.host_row(honest[0]);
-    assert!(host.credit > credit && host.counters.invalid == 0 && host.standing.life == 0);
+    assert!(host.credit > credit && host.counters.invalid == 0 && host.epoch() == 0);
     let paid = study.grid.unit_row(RUN.unit(38)).replicas.iter().filter(|it| it.is_paid).count();
     assert_eq!(paid, 4, "both rounds keep their credit");
 }
@@ -150,7 +153,8 @@ fn colluders_in_generation_3_caught_after_generation_20_change_nothing() {
 #[test]
 fn confirmed_result_keeps_its_descendants() {
     let mut study = Study::new(1, 5);
-    let ([faulty], honest) = (study.hosts(), study.hosts::<2>());
+    let [faulty] = study.hosts();
+    let honest = study.hosts::<2>();
     (0..2).for_each(|_| _ = study.round(&[faulty, honest[0]], no_tampering));
     study.run(&honest, no_tampering);
     study.catch(faulty, honest);
@@ -234,7 +238,9 @@ fn job_that_is_read_is_neither_deleted_nor_expired() {
 fn outvoted_host_is_cleared_although_its_units_are_not_judged_again() {
     for is_cancelled_first in [true, false] {
         let mut study = Study::new(3, 2);
-        let ([victim], pair, honest) = (study.hosts::<1>(), study.hosts::<2>(), study.hosts::<2>());
+        let [victim] = study.hosts::<1>();
+        let pair = study.hosts::<2>();
+        let honest = study.hosts::<2>();
         study.round(&honest, no_tampering);
         study.round(&[victim], no_tampering);
         study.round(&pair, |_| Some(success("lie")));
@@ -249,7 +255,8 @@ fn outvoted_host_is_cleared_although_its_units_are_not_judged_again() {
         study.catch(pair[0], honest);
         study.settle();
         cancel(&mut study);
-        let (victim, liar) = (study.grid.host_row(victim), study.grid.host_row(pair[0]));
+        let victim = study.grid.host_row(victim);
+        let liar = study.grid.host_row(pair[0]);
         assert_eq!((victim.is_suspended(), victim.counters.invalid), (false, 0));
         assert!(liar.is_suspended());
     }
@@ -258,7 +265,9 @@ fn outvoted_host_is_cleared_although_its_units_are_not_judged_again() {
 #[test]
 fn discarded_outputs_are_recomputed_for_a_retraction_and_for_a_new_reader() {
     let mut study = Study::new(1, 4);
-    let (pair, honest, lie) = (study.hosts::<2>(), study.hosts::<2>(), RUN.unit(2));
+    let pair = study.hosts::<2>();
+    let honest = study.hosts::<2>();
+    let lie = RUN.unit(2);
     mark_temporary(&mut study);
     study.round(&honest, no_tampering);
     discard(&mut study);
@@ -295,7 +304,8 @@ fn discarded_outputs_are_recomputed_for_a_retraction_and_for_a_new_reader() {
 #[test]
 fn large_fan_out_is_released_in_batches_across_a_restart() {
     let mut study = Study::new(1, 1);
-    let (hosts, units) = (study.hosts::<2>(), 5_000);
+    let hosts = study.hosts::<2>();
+    let units = 5_000;
     let wide = submit(
         "wide",
         vec![axis("n", units)],
@@ -336,7 +346,7 @@ fn only_the_first_replica_goes_to_a_host_that_has_the_input() {
 fn quota_of_units_holds_and_lets_the_workflow_finish() {
     let mut study = Study::new(3, 2);
     let hosts = study.hosts::<2>();
-    study.grid.send(Command::Allot(Allot {
+    study.grid.send(SetQuotaCommand(SetQuota {
         scientist: SCIENTIST,
         changes: vec![Change::UnitsMax(Some(1))],
     }));
@@ -353,11 +363,14 @@ fn any_sequence_of_lies_suspensions_cancels_and_restarts_gives_the_honest_result
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
         let mut below = move |bound: u32| rng.next_u32() % bound;
         let mut study = Study::new(1 + below(3), 1 + below(4));
-        let (pair, honest) = (study.hosts::<2>(), study.hosts::<3>());
+        let pair = study.hosts::<2>();
+        let honest = study.hosts::<3>();
         mark_temporary(&mut study);
-        let (mut held, caught_at) = (Vec::new(), below(40));
+        let mut held = Vec::new();
+        let caught_at = below(40);
         for step in 0..50 {
-            let (job, host) = (JobId(1 + u64::from(below(3))), honest[below(2) as usize]);
+            let job = JobId(1 + u64::from(below(3)));
+            let host = honest[below(2) as usize];
             match below(12) {
                 _ if step == caught_at => {
                     let fresh = study.hosts();

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use manyhands_core::internal::SendMessage;
 use manyhands_core::swarm::{
     Effect, Exchange, Message, NEIGHBOURS_MAX, PUSHES_MAX, PeerId, UPLOADS_MAX, WANTS_MAX,
 };
@@ -19,17 +20,17 @@ impl InvariantChecker {
     pub(crate) fn check(&mut self, host: usize, exchange: &Exchange, effects: &[Effect]) {
         for effect in effects {
             match effect {
-                Effect::Tell { peer, message: Message::Want { piece, .. } } => {
+                SendMessage { peer, message: Message::Want { piece, .. } } => {
                     self.on_request(host, *peer, *piece, exchange);
                 }
-                Effect::Tell { peer, message: Message::Cancel(piece) } => {
+                SendMessage { peer, message: Message::Cancel(piece) } => {
                     self.on_fetch_ended(host, *peer, *piece);
                 }
                 Effect::Drop { peer, .. } => self.on_disconnect(host, *peer),
-                Effect::Tell { .. }
+                SendMessage { .. }
                 | Effect::Upload { .. }
                 | Effect::Stop { .. }
-                | Effect::Seek
+                | &Effect::FIND_PEERS
                 | Effect::Finished => {}
             }
         }

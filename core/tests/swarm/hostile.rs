@@ -1,6 +1,7 @@
 //! Tests with neighbours that violate the protocol.
 
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::internal::{MessageReceived, SendMessage};
 use manyhands_core::swarm::{
     Effect, Event, Exchange, Fault, Geometry, HAVE_MAX, Message, NEIGHBOURS_MAX, PeerId, Pieces,
     Role,
@@ -28,7 +29,7 @@ fn message() -> impl Strategy<Value = Message> {
         holds.prop_map(|(count, pieces)| Message::Holds(set(count, pieces.map(|p| p % 200)))),
         prop::collection::vec(piece(), 0..4).prop_map(Message::Have),
         (piece(), any::<bool>())
-            .prop_map(|(piece, is_stranded)| Message::Want { piece, is_stranded }),
+            .prop_map(|(piece, is_fallback)| Message::Want { piece, is_stranded: is_fallback }),
         piece().prop_map(Message::Cancel),
         piece().prop_map(Message::Refuse),
     ]
@@ -43,8 +44,7 @@ fn event() -> impl Strategy<Value = Event> {
             role: if is_origin { Role::Origin } else { Role::Peer },
         }),
         1 => peer_id().prop_map(Event::Left),
-        // `Heard` delivers a message from a neighbour.
-        8 => (peer_id(), message()).prop_map(|(peer, message)| Event::Heard { peer, message }),
+        8 => (peer_id(), message()).prop_map(|(peer, message)| MessageReceived { peer, message }),
         4 => (peer_id(), piece(), any::<bool>())
             .prop_map(|(from, piece, is_first)| Event::Part { from, piece, is_first }),
         2 => (peer_id(), 0..PIECES).prop_map(|(from, piece)| Event::Arrived { from, piece }),
@@ -71,7 +71,7 @@ proptest! {
         for (event, later_ms) in events {
             now = Timestamp(now.0 + later_ms);
             match &event {
-                Event::Heard { peer, message } => checker.on_message(0, *peer, message),
+                MessageReceived { peer, message } => checker.on_message(0, *peer, message),
                 Event::Arrived { from, piece } => checker.on_fetch_ended(0, *from, *piece),
                 Event::Left(peer) => checker.on_disconnect(0, *peer),
                 Event::Joined { .. }
@@ -108,7 +108,7 @@ proptest! {
             if let Message::Refuse(piece) = &message {
                 network.checker.on_fetch_ended(to, peer(spammer), *piece);
             }
-            network.handle(to, Event::Heard { peer: peer(spammer), message });
+            network.handle(to, MessageReceived { peer: peer(spammer), message });
             network.step();
         }
         network.hosts[spammer].exchange = Exchange::peer(geometry(), Pieces::all(PIECES));
@@ -133,7 +133,7 @@ fn check(events: impl IntoIterator<Item = Event>, expected: Fault) {
 }
 
 fn received(message: Message) -> Event {
-    Event::Heard { peer: PeerId(7), message }
+    MessageReceived { peer: PeerId(7), message }
 }
 
 fn want(piece: u32) -> Event {
@@ -142,16 +142,19 @@ fn want(piece: u32) -> Event {
 
 #[test]
 fn out_of_range_pieces_are_a_fault() {
-    check([received(Message::Have(vec![PIECES]))], Fault::Nonsense);
-    check([received(Message::Have(vec![0; HAVE_MAX + 1]))], Fault::Nonsense);
-    check([received(Message::Holds(Pieces::none(PIECES + 1)))], Fault::Nonsense);
-    check([want(u32::MAX)], Fault::Nonsense); // `Nonsense`: protocol violation
-    check([Event::Part { from: PeerId(7), piece: PIECES, is_first: true }], Fault::Nonsense);
+    check([received(Message::Have(vec![PIECES]))], Fault::PROTOCOL_VIOLATION);
+    check([received(Message::Have(vec![0; HAVE_MAX + 1]))], Fault::PROTOCOL_VIOLATION);
+    check([received(Message::Holds(Pieces::none(PIECES + 1)))], Fault::PROTOCOL_VIOLATION);
+    check([want(u32::MAX)], Fault::PROTOCOL_VIOLATION);
+    check(
+        [Event::Part { from: PeerId(7), piece: PIECES, is_first: true }],
+        Fault::PROTOCOL_VIOLATION,
+    );
 }
 
 #[test]
 fn requesting_a_missing_piece_is_a_fault() {
-    check([want(10)], Fault::Nonsense);
+    check([want(10)], Fault::PROTOCOL_VIOLATION);
 }
 
 #[test]
@@ -175,7 +178,7 @@ fn repeated_redundant_messages_are_a_flood() {
 fn corrupt_piece_is_blamed_on_its_sender() {
     let fault = Fault::Corrupt { piece: 12 };
     check([Event::Corrupt { from: PeerId(7), piece: 12 }], fault);
-    assert!(fault.is_blamed());
+    assert!(fault.deserves_ban());
 }
 
 #[test]
@@ -195,7 +198,7 @@ fn stalled_transfer_closes_the_link_without_blame() {
     }
     let effects = exchange.handle(Event::Tick, Timestamp(24_000), &mut rng);
     assert!(effects.contains(&Effect::Drop { peer: from, fault: Fault::Stalled }));
-    assert!(!Fault::Stalled.is_blamed());
+    assert!(!Fault::Stalled.deserves_ban());
 }
 
 #[test]
@@ -206,9 +209,9 @@ fn overdue_piece_is_requested_from_another_neighbour() {
         let joined = Event::Joined { peer: PeerId(number), role: Role::Peer };
         exchange.handle(joined, Timestamp(0), &mut rng);
     }
-    let offer = |number| Event::Heard { peer: PeerId(number), message: Message::Have(vec![3]) };
+    let offer = |number| MessageReceived { peer: PeerId(number), message: Message::Have(vec![3]) };
     let request =
-        Effect::Tell { peer: PeerId(8), message: Message::Want { piece: 3, is_stranded: false } };
+        SendMessage { peer: PeerId(8), message: Message::Want { piece: 3, is_stranded: false } };
     exchange.handle(offer(7), Timestamp(0), &mut rng);
     assert!(!exchange.handle(offer(8), Timestamp(0), &mut rng).contains(&request));
     assert!(!exchange.handle(Event::Tick, Timestamp(19_000), &mut rng).contains(&request));

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use manyhands_core::base::backoff::below;
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::internal::{MessageReceived, SendMessage};
 use manyhands_core::swarm::{
     Effect, Event, Exchange, Fault, Geometry, Message, PIECE_BYTES_MIN, PeerId, Pieces, Role, TICK,
 };
@@ -123,7 +124,7 @@ impl Network {
         match item {
             Item::Message(message) => {
                 self.checker.on_message(to, sender, &message);
-                self.handle(to, Event::Heard { peer: sender, message }); // `Heard`: received
+                self.handle(to, MessageReceived { peer: sender, message });
             }
             Item::Part { piece, is_first, is_valid } => {
                 self.handle(to, Event::Part { from: sender, piece, is_first });
@@ -154,7 +155,7 @@ impl Network {
 
     fn perform(&mut self, host: usize, effect: Effect) {
         match effect {
-            Effect::Tell { peer, message } => self.send(host, index(peer), Item::Message(message)),
+            SendMessage { peer, message } => self.send(host, index(peer), Item::Message(message)),
             Effect::Upload { to, piece } => {
                 let is_valid = !self.hosts[host].sends_bad_bytes;
                 for is_first in [true, false] {
@@ -173,7 +174,7 @@ impl Network {
                 self.hosts[host].dropped.push((peer, fault));
                 self.disconnect(host, index(peer));
             }
-            Effect::Seek => {}
+            Effect::FIND_PEERS => {}
             Effect::Finished => self.hosts[host].finished += 1,
         }
     }

@@ -1,6 +1,7 @@
 //! Swarms with an *origin* (the coordinator), which pushes each piece once and replaces lost ones.
 
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::internal::MessageReceived;
 use manyhands_core::swarm::{Effect, Event, Exchange, Message, PeerId, Pieces, Role};
 use proptest::prelude::*;
 use rand_chacha::ChaCha8Rng;
@@ -55,7 +56,8 @@ proptest! {
     /// Peers that cannot reach each other are served beyond the origin's budget.
     #[test]
     fn peers_that_see_only_the_origin_are_served_by_it(seed: u64, pieces in 1_u32..30) {
-        let (mut network, origin) = (swarm(seed, 0, pieces), 0);
+        let mut network = swarm(seed, 0, pieces);
+let origin = 0;
         for _peer in 0..4 {
             let host = network.add(Exchange::peer(geometry(pieces), Pieces::none(pieces)));
             network.link(origin, host);
@@ -118,7 +120,7 @@ impl OriginFixture {
                 {
                     self.pushed.push(to);
                     let message = Message::Have(vec![piece]);
-                    events.push(Event::Heard { peer: to, message }); // `Heard`: message received
+                    events.push(MessageReceived { peer: to, message });
                 }
             }
         }
@@ -168,9 +170,8 @@ fn one_peer_cannot_take_all_upload_slots() {
     let pushed = uploads(origin.handle(joined(1), Timestamp(0), &mut rng));
     let requested = (0..40).filter(|piece| pushed.iter().all(|(_, it)| it != piece)).take(2);
     for piece in requested {
-        // `is_stranded` marks a fallback request, which the origin accepts at any time.
         let message = Message::Want { piece, is_stranded: true };
-        let event = Event::Heard { peer: peer(1), message };
+        let event = MessageReceived { peer: peer(1), message };
         assert_eq!(uploads(origin.handle(event, Timestamp(0), &mut rng)), []);
     }
     assert_eq!(pushed.len(), 2);

@@ -1,6 +1,7 @@
 //! Swarms without an origin: every peer gets all pieces that the peers hold between them.
 
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::internal::{MessageReceived, SendMessage};
 use manyhands_core::swarm::{Effect, Event, Exchange, Fault, Message, Pieces, Role};
 use proptest::prelude::*;
 use rand_chacha::ChaCha8Rng;
@@ -123,11 +124,10 @@ fn requests_are_refused_while_uploads_are_disabled() {
     host.handle(Event::Joined { peer: peer(1), role: Role::Peer }, Timestamp(0), &mut rng);
     host.set_uploads_enabled(false);
     let mut request = |host: &mut Exchange| {
-        let message = Message::Want { piece: 2, is_stranded: false }; // `is_stranded`: fallback
-        // `Heard` delivers a message from a neighbour.
-        host.handle(Event::Heard { peer: peer(1), message }, Timestamp(0), &mut rng)
+        let message = Message::Want { piece: 2, is_stranded: false };
+        host.handle(MessageReceived { peer: peer(1), message }, Timestamp(0), &mut rng)
     };
-    let refusal = Effect::Tell { peer: peer(1), message: Message::Refuse(2) }; // `Tell`: send
+    let refusal = SendMessage { peer: peer(1), message: Message::Refuse(2) };
     assert_eq!(request(&mut host), [refusal]);
     host.set_uploads_enabled(true);
     assert_eq!(request(&mut host), [Effect::Upload { to: peer(1), piece: 2 }]);

@@ -111,7 +111,7 @@ layouts! {
         IndexResults { job, entries, complete }
         IndexEntry { key, unit, inputs }
         ReuseState { scope, has_seed, memory_bytes, results, indexed, from, is_copying }
-        Request { host, count, block, outlook } // `outlook`: the availability forecast
+        Request { host, count, block, outlook }
         Claim { host, block, job, units }
         Renew { host, renewals }
         Renewal { replica, progress_ppm, checkpoint }
@@ -121,24 +121,23 @@ layouts! {
         Cancel { job, by }
         Retry { job, by, raised }
         Delete { job, by }
-        Pardon { host, reason } // reinstates a host
+        Pardon { host, reason }
         Forget { key }
-        Allot { scientist, changes } // changes a quota
-        Appoint { scientist, rank } // assigns a role
+        Allot { scientist, changes }
+        Appoint { scientist, rank }
         Administer { by, command }
         Extend { submit, source }
         Adjust { job, by, is_held, priority, deadline_ms }
-        // `is_served`: the host has enough work queued.
         Leased { leases, manifests, idle, is_served, is_busy }
         Roster { connected, absent }
-        Claimed { leased, taken } // `taken`: units whose claim was rejected
+        Claimed { leased, taken }
         LeaseGrant { replica, deadline_at, hard_deadline_at, resume_from, replay, raised, inputs,
             expected_cpu }
         Invite { token, role, uses_left, expires_at }
         Quota { share, jobs_max, units_max, stored_bytes_max }
         UnitId { job, index }
         ReplicaId { unit, number }
-        AvailabilityForecast { available_ppm, stretch } // `stretch`: median time online
+        AvailabilityForecast { available_ppm, stretch }
         Replay { until_step, keep_state }
         ReuseCursor { source, next }
         RaisedLimits { memory_bytes, cpu_ms }
@@ -148,7 +147,7 @@ layouts! {
         Forecast { left, range, waits }
         SetCode { by, kind, code, invite }
         Merge { by, code }
-        Presence { host, slots, gives_back } // `gives_back`: returns recalled leases
+        Presence { host, slots, gives_back }
         Proof { signature, path }
         Usage { cpu_ms, wall_ms, memory_bytes_peak, work, steps, ignored_seed, had_enough_memory }
         CheckpointRef { digest, step, bytes, state_hash }
@@ -156,7 +155,6 @@ layouts! {
     }
     enums {
         Command {
-            // `Come` and `Go`: a host connected or disconnected. `Foresee`: forecast a job.
             Invite(a), Enrol(a), Admit(a), Submit(a), Extend(a), CopyResults(a), DefineWorkflow(a),
             Discard(a), Adjust(a), Come(a), Go(a), Foresee(a), Request(a), Claim(a), Renew(a),
             Report(a), Expire, Assimilate(a), Cancel(a), Retry(a), Delete(a), MarkExpiry(a, b),
@@ -173,24 +171,19 @@ layouts! {
         Revoke { Invite(a), Scientist(a), Host { host, reason }, }
         Reply {
             Refused(a), Invited, Enrolled { host, volunteer }, Admitted, Submitted { job, is_new },
-            // `Noted`: a plain acknowledgement. `Foreseen`: a forecast.
             Noted, WorkflowDefined(a), Foreseen(a), Leased(a), Claimed(a), Renewed(a), Reported(a),
             Expired { leases }, Assimilated(a), Cancelling { is_new }, Retrying { units }, Adjusted,
             Copied, Deleted, Pardoned, Forgotten { host, is_new }, Allotted(a), Appointed, Revoked,
             Roster(a),
         }
         Idle {
-            // `Served`: the host has enough work. `Held`: all jobs are on hold.
             LeasesFull { held }, Served, Paused, NoJobs, Held, NothingFits(a), OnProbation, TooLong,
-            // `Bounded`: the scientists have reached their quota of units in progress.
             Backoff, NothingLeft, StorageFull, Bounded, NotAllSeen,
         }
         Renewed { Until(a), Lost(a), }
         Reported { Accepted, Duplicate, Refused(a), }
         Assimilated { Done, AlreadyDone, NotValidated(a), }
         Effect {
-            // `Turn`: work is assigned to the host. `CallBack`: return unstarted leases.
-            // `Dismiss`: close the stream of an erased host.
             WorkReady { job, count }, Turn { host }, Refill { host }, Assimilate { units },
             Abort { host, replicas }, CallBack { host, replicas }, Dismiss { host },
             Suspended { host, until }, JobChanged { job }, JobEnded { job }, ExpireAt(a),
@@ -200,11 +193,8 @@ layouts! {
             StillCopying { job, from }, NotAudited(a), UnknownSource(a),
             SourceUnits { job, assumed, units_total }, DependentReuse, Needed { job, by },
             UnknownUnit { unit, units_total }, UnknownLease(a), WrongHost { replica, host },
-            // `NotAsSealed`: the result does not match the host's commitment.
             LeaseExpired(a), ReportedDifferently(a), NoReplay(a), OtherState(a), NotAsSealed(a),
-            // `NoStanding`: the host is not trusted. `Misfit`: it fails the job's requirements.
             NotSelfChosen(a), NoStanding { host, job }, Misfit { job, misfit },
-            // `rest`: the remaining time of the suspension.
             OtherManifest { replica, manifest }, HostSuspended { host, invalid, rest },
             HostRevoked { host, reason }, HostForgotten(a), NeverEnrolled(a), NotSuspended(a),
             BatchSize { what, count, max }, Text { field, max },
@@ -220,7 +210,7 @@ layouts! {
         Change { Share(a), JobsMax(a), UnitsMax(a), StoredBytesMax(a), }
         // The quota that was reached.
         Reached { Jobs { name, open, max }, Stored { name, held, max, needed }, }
-        Rank { Look, Operate, Own, } // read-only, operator, owner
+        Rank { Look, Operate, Own, }
         AddressBlock { V4(a), V6(a), }
         PathError { Length { bytes }, Unsafe { path }, }
         Kind { Command, Step, }
@@ -230,12 +220,10 @@ layouts! {
         Wait {
             Held(a), Reusing(a), Source(a), Paused, NoHost, Misfit(a),
             Volunteers { needed, joined }, SharedNetwork { volunteers, parties },
-            // `Newcomer`: waiting for another volunteer. `Away`: hosts are paused or offline.
             HostErrors { failing, host, message }, Newcomer { joined }, Units { begun, max },
             Stored { held, max }, Away { able, resting, away }, Copying,
         }
         OutputError { Name(a), Inline { bytes }, Digest, }
-        // `Came` and `Went`: hosts connected to or disconnected from other coordinators.
         FromLeader { Reply(a), Failed, Effects(a), Came(a), Went(a), Paused(a), Revoked, }
     }
 }

@@ -31,7 +31,8 @@ pub fn contradiction(wire: v1::EvidenceReply) -> Result<Option<Equivocation>, Wi
     if wire == v1::EvidenceReply::default() {
         return Ok(None);
     }
-    let (first, second) = (nested("first", wire.first)?, nested("second", wire.second)?);
+    let first = nested("first", wire.first)?;
+    let second = nested("second", wire.second)?;
     Ok(Some(Equivocation { first, second }))
 }
 
@@ -46,7 +47,7 @@ impl From<SignedStatement> for v1::SignedStatement {
             key: Bytes::copy_from_slice(signed.key.as_bytes()),
             manifest: digest_bytes(&manifest),
             replica: Some(replica.into()),
-            said: Some(result), // the signed result
+            said: Some(result),
             work,
             signature: Bytes::copy_from_slice(&signed.proof.signature.0),
             at: signed.proof.path.index().into(),

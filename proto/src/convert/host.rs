@@ -1,5 +1,4 @@
-//! Converts hosts, their capabilities and availability forecasts, and invite roles. In the schema,
-//! a forecast is an `Outlook`, and a data export is a `KeptReply`.
+//! Converts hosts, their capabilities and availability forecasts, and invite roles.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -15,6 +14,7 @@ use manyhands_core::query::DataExport;
 
 use super::error::{Fault, WireError};
 use super::field::{bounded, check_count, narrow};
+use crate::internal::WireAvailability;
 use crate::v1;
 
 impl From<Capabilities> for v1::Capabilities {
@@ -52,23 +52,23 @@ impl TryFrom<v1::Capabilities> for Capabilities {
     }
 }
 
-impl From<AvailabilityForecast> for v1::Outlook {
+impl From<AvailabilityForecast> for WireAvailability {
     fn from(forecast: AvailabilityForecast) -> Self {
         let AvailabilityForecast { available_ppm, stretch } = forecast;
         Self { available_ppm, stretch_ms: stretch.map(|stretch| stretch.0) }
     }
 }
 
-impl TryFrom<v1::Outlook> for AvailabilityForecast {
+impl TryFrom<WireAvailability> for AvailabilityForecast {
     type Error = WireError;
 
-    fn try_from(wire: v1::Outlook) -> Result<Self, WireError> {
-        let v1::Outlook { available_ppm, stretch_ms } = wire;
+    fn try_from(wire: WireAvailability) -> Result<Self, WireError> {
+        let WireAvailability { available_ppm, stretch_ms } = wire;
         if available_ppm > ALWAYS_PPM {
             let fault = Fault::TooLarge { max: ALWAYS_PPM.into(), actual: available_ppm.into() };
             return Err(WireError::new("available_ppm", fault));
         }
-        Ok(Self { available_ppm, stretch: stretch_ms.map(Span) }) // `stretch`: median time online
+        Ok(Self { available_ppm, stretch: stretch_ms.map(Span) })
     }
 }
 
@@ -76,7 +76,7 @@ impl TryFrom<v1::Outlook> for AvailabilityForecast {
 ///
 /// # Errors
 /// If the availability exceeds 100 %.
-pub fn outlook(wire: Option<v1::Outlook>) -> Result<AvailabilityForecast, WireError> {
+pub fn outlook(wire: Option<WireAvailability>) -> Result<AvailabilityForecast, WireError> {
     let Some(wire) = wire else { return Ok(AvailabilityForecast::ALWAYS) };
     AvailabilityForecast::try_from(wire).map_err(|error| error.within("outlook"))
 }
@@ -85,6 +85,7 @@ impl From<Host> for v1::Host {
     /// The caller must fill in `connected` and `volunteer_name`, which the host's row lacks.
     fn from(host: Host) -> Self {
         let counters = host.counters;
+        let trust = host.trust();
         let (suspended, until, unit) = match host.state {
             HostState::Active => (false, None, None),
             HostState::Suspended { until, unit, .. } => (true, until, unit),
@@ -104,9 +105,8 @@ impl From<Host> for v1::Host {
             seen_at_ms: host.seen_at.0,
             leases: u32::try_from(host.leases.len()).unwrap_or(u32::MAX),
             key: Bytes::copy_from_slice(host.key.as_bytes()),
-            compared: host.standing.compared, // results that count toward probation
-            // `life` counts how often the host was caught with a wrong result.
-            caught: host.standing.life,
+            compared: trust.compared,
+            caught: trust.epoch(),
             suspended_until_ms: until.map(|until| until.0),
             suspended_for: unit.map(Into::into),
             forgotten_at_ms: host.forgotten_at.map(|at| at.0),

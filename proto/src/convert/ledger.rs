@@ -15,7 +15,7 @@ impl From<LedgerRow> for v1::LedgerRow {
         let Entry { kind, replica, host, volunteer, amount, at } = row.entry;
         let kind = match kind {
             Kind::Grant => v1::LedgerKind::Grant,
-            Kind::TakeBack => v1::LedgerKind::TakeBack, // revokes a grant
+            Kind::REVOCATION => v1::LedgerKind::TakeBack,
         };
         Self {
             seq: row.seq,
@@ -36,7 +36,7 @@ impl TryFrom<v1::LedgerRow> for LedgerRow {
     fn try_from(wire: v1::LedgerRow) -> Result<Self, WireError> {
         let kind = match v1::LedgerKind::try_from(wire.kind) {
             Ok(v1::LedgerKind::Grant) => Kind::Grant,
-            Ok(v1::LedgerKind::TakeBack) => Kind::TakeBack,
+            Ok(v1::LedgerKind::TakeBack) => Kind::REVOCATION,
             Ok(v1::LedgerKind::Unspecified) => return Err(WireError::missing("kind")),
             Err(_) => return Err(WireError::new("kind", Fault::Unknown(wire.kind))),
         };

@@ -1,24 +1,23 @@
-//! Converts admin messages: scientists, quotas, roles, invites and audit log entries. In the
-//! schema, a quota is `Terms`, an administrative role is a `Rank`, and an audit log entry is an
-//! `Act`. `Allot` changes a quota, and `Appoint` changes a role.
+//! Converts admin messages: scientists, quotas, roles, invites and audit log entries.
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use manyhands_core::account::invite::{Invite, Role};
 use manyhands_core::account::quota::{Change, Quota};
-use manyhands_core::account::rank::Rank;
 use manyhands_core::api::audit_log::AuditLogEntry;
-use manyhands_core::api::command::{Allot, Appoint, Revoke};
+use manyhands_core::api::command::{Appoint, Revoke};
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::key::Key;
+use manyhands_core::internal::{AdminRole, SetQuota};
 use manyhands_core::query::Scientist;
 
 use super::error::{Fault, WireError};
 use super::field::{Bounded, digest, key, narrow};
+use crate::internal::{WireAdminRole, WireAuditLogEntry, WireQuota};
 use crate::v1;
 
-impl From<Quota> for v1::Terms {
+impl From<Quota> for WireQuota {
     fn from(quota: Quota) -> Self {
         let Quota { share, jobs_max, units_max, stored_bytes_max } = quota;
         Self { share, jobs_max, units_max, stored_bytes_max }
@@ -28,26 +27,28 @@ impl From<Quota> for v1::Terms {
 impl From<Scientist> for v1::Scientist {
     fn from(scientist: Scientist) -> Self {
         let Scientist { account, jobs_open, units_begun, stored_bytes } = scientist;
+        let quota = account.quota();
+        let role = account.role();
         Self {
             key: Bytes::copy_from_slice(account.key.as_bytes()),
             name: account.name,
             admitted_at_ms: account.admitted_at.0,
-            terms: Some(account.terms.into()),
+            terms: Some(quota.into()),
             jobs_open,
             units_begun,
             stored_bytes,
-            rank: account.rank.map_or(v1::Rank::Unspecified, Into::into).into(),
+            rank: role.map_or(WireAdminRole::Unspecified, Into::into).into(),
             revoked_at_ms: account.revoked_at.map(|at| at.0),
         }
     }
 }
 
-impl From<Rank> for v1::Rank {
-    fn from(rank: Rank) -> Self {
+impl From<AdminRole> for WireAdminRole {
+    fn from(rank: AdminRole) -> Self {
         match rank {
-            Rank::Look => Self::Look, // read-only
-            Rank::Operate => Self::Operate,
-            Rank::Own => Self::Own, // owner
+            AdminRole::VIEWER => Self::VIEWER,
+            AdminRole::OPERATOR => Self::OPERATOR,
+            AdminRole::OWNER => Self::OWNER,
         }
     }
 }
@@ -56,11 +57,11 @@ impl TryFrom<v1::AppointRequest> for Appoint {
     type Error = WireError;
 
     fn try_from(wire: v1::AppointRequest) -> Result<Self, WireError> {
-        let rank = match v1::Rank::try_from(wire.rank) {
-            Ok(v1::Rank::Unspecified) => None,
-            Ok(v1::Rank::Look) => Some(Rank::Look),
-            Ok(v1::Rank::Operate) => Some(Rank::Operate),
-            Ok(v1::Rank::Own) => Some(Rank::Own),
+        let rank = match WireAdminRole::try_from(wire.rank) {
+            Ok(WireAdminRole::Unspecified) => None,
+            Ok(WireAdminRole::VIEWER) => Some(AdminRole::VIEWER),
+            Ok(WireAdminRole::OPERATOR) => Some(AdminRole::OPERATOR),
+            Ok(WireAdminRole::OWNER) => Some(AdminRole::OWNER),
             Err(_) => return Err(WireError::new("rank", Fault::Unknown(wire.rank))),
         };
         Ok(Self { scientist: key("key", &wire.key)?, rank })
@@ -98,17 +99,18 @@ impl From<Invite> for v1::Invited {
 
 /// Encodes an audit log entry, looking up display names in `names`.
 #[must_use]
-pub fn act(entry: AuditLogEntry, names: &BTreeMap<Key, String>) -> v1::Act {
+pub fn act(entry: AuditLogEntry, names: &BTreeMap<Key, String>) -> WireAuditLogEntry {
     let person = |key: Key| v1::Person {
         key: Bytes::copy_from_slice(key.as_bytes()),
         name: names.get(&key).cloned().unwrap_or_default(),
     };
     let AuditLogEntry { number, at, by, what, scientist } = entry;
-    let (by, scientist) = (Some(person(by)), scientist.map(person));
-    v1::Act { number, at_ms: at.0, by, what, scientist }
+    let by = Some(person(by));
+    let scientist = scientist.map(person);
+    WireAuditLogEntry { number, at_ms: at.0, by, what, scientist }
 }
 
-impl TryFrom<v1::AllotRequest> for Allot {
+impl TryFrom<v1::AllotRequest> for SetQuota {
     type Error = WireError;
 
     fn try_from(wire: v1::AllotRequest) -> Result<Self, WireError> {

@@ -7,10 +7,9 @@ use prost::Message as _;
 use super::error::WireError;
 use super::field::required;
 use super::list_limits::{self, ListLimit};
-use crate::slot::v1::{Note, note};
+use crate::internal::{SlotReply, SlotReplyFrame};
 
-/// Maximum isolation layers (`Wall`s) that a slot may report. No system has this
-/// many.
+/// Maximum isolation layers that a slot may report. No system has this many.
 const LAYERS_MAX: usize = 16;
 
 const LIST_LIMITS: [ListLimit<'_>; 2] =
@@ -20,30 +19,32 @@ const LIST_LIMITS: [ListLimit<'_>; 2] =
 ///
 /// # Errors
 /// If the message is malformed or empty, or a list is too long.
-pub fn slot_note(bytes: &[u8]) -> Result<note::Note, WireError> {
+pub fn slot_note(bytes: &[u8]) -> Result<SlotReply, WireError> {
     list_limits::check(bytes, &LIST_LIMITS).map_err(|error| error.within("note"))?;
-    let note = Note::decode(bytes).map_err(|error| WireError::undecodable("note", error))?;
+    let note =
+        SlotReplyFrame::decode(bytes).map_err(|error| WireError::undecodable("note", error))?;
     required("note", note.note)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::slot::v1::{Ended, Output, Ready, Success, Wall, ended};
+    use crate::internal::WireIsolationLayer;
+    use crate::slot::v1::{Ended, Output, Ready, Success, ended};
 
-    fn encoded(note: note::Note) -> Vec<u8> {
-        Note { note: Some(note) }.encode_to_vec()
+    fn encoded(note: SlotReply) -> Vec<u8> {
+        SlotReplyFrame { note: Some(note) }.encode_to_vec()
     }
 
     fn ended(outputs: usize) -> Vec<u8> {
         let outputs = vec![Output::default(); outputs];
         let outcome = Some(ended::Outcome::Success(Success { outputs }));
-        encoded(note::Note::Ended(Ended { outcome, ..Ended::default() }))
+        encoded(SlotReply::Ended(Ended { outcome, ..Ended::default() }))
     }
 
     fn ready(layers: usize) -> Vec<u8> {
-        let walls = vec![Wall::default(); layers];
-        encoded(note::Note::Ready(Ready { isa: String::new(), walls }))
+        let isolation = vec![WireIsolationLayer::default(); layers];
+        encoded(SlotReply::Ready(Ready { isa: String::new(), walls: isolation }))
     }
 
     #[test]

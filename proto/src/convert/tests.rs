@@ -15,6 +15,7 @@ use manyhands_core::query::Subject;
 use proptest::prelude::*;
 
 use super::*;
+use crate::internal::WireAvailability;
 use crate::v1;
 
 fn round_trip<W, D>(value: &D) -> D
@@ -56,9 +57,8 @@ proptest! {
 
     #[test]
     fn forecasts_round_trip(available_ppm in 0..=ALWAYS_PPM, stretch in any::<Option<u64>>()) {
-        // `stretch` is the median time until the machine is switched off.
         let forecast = AvailabilityForecast { available_ppm, stretch: stretch.map(Span) };
-        prop_assert_eq!(round_trip::<v1::Outlook, AvailabilityForecast>(&forecast), forecast);
+        prop_assert_eq!(round_trip::<WireAvailability, AvailabilityForecast>(&forecast), forecast);
     }
 
     #[test]

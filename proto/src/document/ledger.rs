@@ -74,7 +74,7 @@ pub fn row_line(row: &LedgerRow) -> Result<Vec<u8>, DocumentError> {
         job: replica.unit.job.0,
         kind: match kind {
             Kind::Grant => RowKind::Grant,
-            Kind::TakeBack => RowKind::TakeBack, // revokes a grant
+            Kind::REVOCATION => RowKind::TakeBack,
         },
         replica: replica.number,
         seq: row.seq,
@@ -109,7 +109,7 @@ pub fn read_line(line: &[u8]) -> Result<Line, DocumentError> {
     let entry = Entry {
         kind: match row.kind {
             RowKind::Grant => Kind::Grant,
-            RowKind::TakeBack => Kind::TakeBack,
+            RowKind::TakeBack => Kind::REVOCATION,
         },
         replica: JobId(row.job).unit(row.unit).replica(row.replica),
         host: HostId(row.host),

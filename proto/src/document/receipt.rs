@@ -10,9 +10,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use manyhands_core::base::limits::VOUCHERS_MAX;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::host::Host;
+use manyhands_core::internal::AchievedBound;
 use manyhands_core::job::{Job, JobState};
 use manyhands_core::query::{Assurance, HostVerdicts, Survey};
-use manyhands_core::trust::{Confidence, Reached};
+use manyhands_core::trust::Confidence;
 use serde::{Deserialize, Serialize};
 
 pub use self::disputes::{BrokenEngineFacts, DisputeFacts};
@@ -301,7 +302,7 @@ impl Receipt {
             agreeing: histogram(&survey.agreeing),
             outputs: job.is_ended().then(|| Outputs::from(survey)),
             hosts: hosts.iter().take(VOUCHERS_MAX).map(HostFacts::from).collect(),
-            hosts_total: survey.voices.len() as u64, // `voices`: verdicts per host
+            hosts_total: survey.verdicts().len() as u64,
             volunteers: volunteers.len() as u64,
             isas: isas.into_iter().cloned().collect(),
             written_at_ms: written_at.0,
@@ -376,9 +377,9 @@ impl From<&Confidence> for ConfidenceFacts {
     }
 }
 
-impl From<&Reached> for AuditFacts {
-    fn from(audits: &Reached) -> Self {
-        let Reached { believed, audited, error_ppb, .. } = *audits;
+impl From<&AchievedBound> for AuditFacts {
+    fn from(audits: &AchievedBound) -> Self {
+        let AchievedBound { believed, audited, error_ppb, .. } = *audits;
         Self { believed, audited, error_ppb }
     }
 }

@@ -76,8 +76,7 @@ impl HostState {
         let invalid = |error| HostError::new(HostErrorKind::Input, error);
         unit.validate().map_err(invalid)?;
         let clock_ns = clock_start_ns(&unit);
-        // `furniture` is the guest environment, which sandbox profile 2 lacks.
-        let environment = unit.furniture;
+        let environment = unit.environment().cloned();
         let mut files =
             Files::new(&unit.inputs, &unit.limits, environment.is_some()).map_err(invalid)?;
         files.init_times(clock_ns);
@@ -212,7 +211,7 @@ impl HostState {
 }
 
 fn clock_start_ns(unit: &Unit) -> u64 {
-    if unit.furniture.is_none() {
+    if unit.environment().is_none() {
         return CLOCK_START_NS;
     }
     if unit.seed == WARM_UP_SEED {

@@ -22,6 +22,7 @@ mod failure;
 mod files;
 pub mod guest;
 mod host;
+pub mod internal;
 mod log;
 #[cfg(not(target_family = "wasm"))]
 mod native;

@@ -215,7 +215,7 @@ impl Unit {
         if !is_valid_string_list(&self.args) {
             return Err(UnitError::Args);
         }
-        if self.furniture.as_ref().is_some_and(|guest| !is_valid_string_list(&guest.env)) {
+        if self.environment().is_some_and(|guest| !is_valid_string_list(&guest.env)) {
             return Err(UnitError::Env);
         }
         if self.inputs.len() > INPUTS_MAX {
@@ -235,7 +235,7 @@ impl Unit {
             inputs: inputs.cloned().collect(),
             seed: WARM_UP_SEED,
             limits: Limits { memory_bytes: self.limits.memory_bytes, ..Limits::default() },
-            furniture: self.furniture.is_some().then_some(default_env),
+            furniture: self.environment().is_some().then_some(default_env),
         }
     }
 
@@ -266,7 +266,7 @@ impl Unit {
             hash_field(&limit.to_le_bytes());
         }
         // Profile 2 adds nothing here, so its hashes stay compatible with earlier releases.
-        if let Some(GuestEnvironment { env, outputs }) = &self.furniture {
+        if let Some(GuestEnvironment { env, outputs }) = self.environment() {
             for strings in [env, outputs] {
                 hash_field(&(strings.len() as u64).to_le_bytes());
                 strings.iter().for_each(|string| hash_field(string.as_bytes()));

@@ -3,6 +3,7 @@
 
 use manyhands_proto::document::receipt::{BrokenEngineFacts, DisputeFacts};
 use manyhands_proto::identity::PublicKey;
+use manyhands_proto::internal::{WireAdminRole, WireAuditLogEntry};
 use manyhands_proto::v1;
 use serde::Serialize;
 
@@ -123,10 +124,9 @@ pub struct ScientistRow {
 
 impl From<v1::Scientist> for ScientistRow {
     fn from(scientist: v1::Scientist) -> Self {
-        // The wire format calls the quota `terms`, and the administrative role `rank`.
-        let quota = scientist.terms.unwrap_or_default();
+        let quota = scientist.quota();
         Self {
-            role: admin_role(scientist.rank()),
+            role: admin_role(scientist.admin_role()),
             revoked_at_ms: scientist.revoked_at_ms,
             name: scientist.name,
             key: hex(&scientist.key),
@@ -274,9 +274,9 @@ pub struct PersonRow {
     pub key: String,
 }
 
-impl From<v1::Act> for AuditLogRow {
-    fn from(entry: v1::Act) -> Self {
-        let v1::Act { number, at_ms, by, what, scientist } = entry;
+impl From<WireAuditLogEntry> for AuditLogRow {
+    fn from(entry: WireAuditLogEntry) -> Self {
+        let WireAuditLogEntry { number, at_ms, by, what, scientist } = entry;
         let by = PersonRow::from(by.unwrap_or_default());
         Self { number, at_ms, by, what, scientist: scientist.map(PersonRow::from) }
     }
@@ -298,12 +298,12 @@ pub fn role(role: v1::Role) -> &'static str {
 }
 
 /// The name of an administrative role.
-pub fn admin_role(rank: v1::Rank) -> Option<&'static str> {
+pub fn admin_role(rank: WireAdminRole) -> Option<&'static str> {
     match rank {
-        v1::Rank::Unspecified => None,
-        v1::Rank::Look => Some("look"),
-        v1::Rank::Operate => Some("operate"),
-        v1::Rank::Own => Some("own"),
+        WireAdminRole::Unspecified => None,
+        WireAdminRole::VIEWER => Some("look"),
+        WireAdminRole::OPERATOR => Some("operate"),
+        WireAdminRole::OWNER => Some("own"),
     }
 }
 

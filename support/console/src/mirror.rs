@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use manyhands_core::base::path::at_home;
+use manyhands_core::internal::expand_home;
 use manyhands_net::link::Proxy;
 use manyhands_os::advice;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
@@ -44,8 +44,7 @@ impl Mirror {
             Some(("http" | "https", _)) => {
                 Self::Site(text.trim_end_matches('/').to_owned(), proxy.cloned())
             }
-            // `at_home` expands a leading `~`.
-            Some(_) | None => Self::Folder(at_home(text.into(), std::env::home_dir())),
+            Some(_) | None => Self::Folder(expand_home(text.into(), std::env::home_dir())),
         }
     }
 

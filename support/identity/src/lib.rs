@@ -6,6 +6,7 @@
 
 mod base32;
 pub mod endpoint;
+pub mod internal;
 #[cfg(feature = "os")]
 mod key_file;
 mod public_key;

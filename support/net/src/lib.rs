@@ -6,5 +6,6 @@
 
 pub mod balancer;
 pub mod http_server;
+pub mod internal;
 pub mod link;
 pub mod mdns;

@@ -172,8 +172,8 @@ fn lan_host(
     ips: impl Iterator<Item = IpAddr>,
     port: u16,
 ) -> Option<LanHost> {
-    // Accept private (`Site`) and public (`World`) addresses.
-    let routable = |ip: &IpAddr| matches!(Reach::of(*ip), Some(Reach::Site | Reach::World));
+    // Accept private and public addresses.
+    let routable = |ip: &IpAddr| matches!(Reach::of(*ip), Some(Reach::PRIVATE | Reach::PUBLIC));
     let mut addresses: Vec<_> = ips.filter(routable).map(|ip| SocketAddr::new(ip, port)).collect();
     addresses.sort_unstable();
     let is_reachable = port > 0 && !addresses.is_empty();

@@ -74,5 +74,5 @@ async fn resolve_reach(endpoint: &Endpoint) -> Reach {
     let Endpoint::Pinned { address, .. } = endpoint else { return Reach::Machine };
     let addrs = tokio::net::lookup_host((address.host(), address.port())).await;
     let widest = addrs.ok().and_then(|addrs| addrs.map(|addr| Reach::of_link(addr.ip())).max());
-    widest.unwrap_or(Reach::World)
+    widest.unwrap_or(Reach::PUBLIC)
 }

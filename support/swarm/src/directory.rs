@@ -60,7 +60,7 @@ impl PeerDirectory {
     pub(crate) fn local_peers(&self) -> BTreeSet<Key> {
         let Self::Table(table) = self else { return BTreeSet::new() };
         let table = lock(table);
-        let local = table.peers().filter(|peer| peer.name.reach < Reach::World);
+        let local = table.peers().filter(|peer| peer.name.reach < Reach::PUBLIC);
         local.map(|peer| peer.name.key).collect()
     }
 
@@ -77,11 +77,13 @@ impl PeerDirectory {
     /// Records that a peer was reached, and signs a witness statement to share with its record.
     pub(crate) fn record_success(&self, dial: &Dial, identity: &Identity) {
         let Self::Table(table) = self else { return };
-        let (mut table, now) = (lock(table), now());
+        let mut table = lock(table);
+        let now = now();
         table.linked(dial, now);
         let Some(signed) = table.record(&dial.name) else { return };
         let project = *signed.record().project();
-        let (key, address) = (dial.name.key, dial.address);
+        let key = dial.name.key;
+        let address = dial.address;
         let visit = Visit { project, key, address, seen_at: now };
         table.witness(&dial.name, peer::witness(identity, &visit), now);
     }

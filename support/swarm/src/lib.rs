@@ -24,6 +24,7 @@ mod event;
 #[cfg(fuzzing)]
 pub mod fuzzing;
 mod incoming;
+pub mod internal;
 mod outbox;
 mod pacer;
 mod stats;

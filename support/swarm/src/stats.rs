@@ -53,7 +53,7 @@ impl StatsTable {
     pub(crate) fn record_connection(&self, key: PublicKey, role: Role, reach: Reach) {
         let mut counters = self.lock();
         if !counters.peers.contains_key(&key) && counters.peers.len() >= PEERS_MAX {
-            let is_evictable = |peer: &PeerStats| peer.holds.is_empty() && !peer.is_blamed;
+            let is_evictable = |peer: &PeerStats| peer.holds.is_empty() && !peer.is_banned();
             let victim = counters.peers.iter().find(|(_, peer)| is_evictable(peer));
             let Some(victim) = victim.map(|(key, _)| *key) else { return };
             counters.peers.remove(&victim);
@@ -74,7 +74,7 @@ impl StatsTable {
         let mut counters = self.lock();
         counters.total_bytes = counters.total_bytes.saturating_add(bytes);
         if counters.is_worker(key) {
-            counters.flow.given_bytes = counters.flow.given_bytes.saturating_add(bytes);
+            counters.flow.add_sent(bytes);
         }
         if let Some(peer) = counters.peers.get_mut(key) {
             peer.sent_bytes = peer.sent_bytes.saturating_add(bytes);
@@ -85,7 +85,7 @@ impl StatsTable {
         let mut counters = self.lock();
         counters.total_bytes = counters.total_bytes.saturating_add(bytes);
         if counters.is_worker(key) {
-            counters.flow.taken_bytes = counters.flow.taken_bytes.saturating_add(bytes);
+            counters.flow.add_received(bytes);
         }
         if let Some(peer) = counters.peers.get_mut(key) {
             peer.received_bytes = peer.received_bytes.saturating_add(bytes);
@@ -94,12 +94,12 @@ impl StatsTable {
 
     pub(crate) fn ban(&self, key: &PublicKey) {
         if let Some(peer) = self.lock().peers.get_mut(key) {
-            peer.is_blamed = true;
+            peer.set_is_banned(true);
         }
     }
 
     pub(crate) fn is_banned(&self, key: &PublicKey) -> bool {
-        self.lock().peers.get(key).is_some_and(|peer| peer.is_blamed)
+        self.lock().peers.get(key).is_some_and(|peer| peer.is_banned())
     }
 
     /// Replaces the neighbours of `blob`. `held` has the number of pieces that each one advertises.
@@ -140,7 +140,7 @@ impl StatsTable {
 
     pub(crate) fn banned(&self) -> BTreeSet<PublicKey> {
         let counters = self.lock();
-        counters.peers.iter().filter(|(_, peer)| peer.is_blamed).map(|(key, _)| *key).collect()
+        counters.peers.iter().filter(|(_, peer)| peer.is_banned()).map(|(key, _)| *key).collect()
     }
 
     fn lock(&self) -> MutexGuard<'_, Counters> {
@@ -169,9 +169,11 @@ mod tests {
     #[test]
     fn eviction_spares_neighbours_and_banned_peers() {
         let stats = StatsTable::default();
-        let (banned_peer, neighbour, blob) = (key(0), key(1), Digest([1; 32]));
+        let banned_peer = key(0);
+        let neighbour = key(1);
+        let blob = Digest([1; 32]);
         for number in 0..=1_024 {
-            stats.record_connection(key(number), Role::Peer, Reach::Site);
+            stats.record_connection(key(number), Role::Peer, Reach::PRIVATE);
             if number == 1 {
                 stats.ban(&banned_peer);
                 stats.set_neighbours(blob, 4, [(neighbour, 3)]);
@@ -188,7 +190,7 @@ mod tests {
     #[test]
     fn bytes_are_counted_per_peer_and_in_total() {
         let stats = StatsTable::default();
-        stats.record_connection(key(1), Role::Origin, Reach::World);
+        stats.record_connection(key(1), Role::Origin, Reach::PUBLIC);
         stats.record_received(&key(1), 5);
         stats.record_sent(&key(1), 2);
         // Traffic with an untracked peer still counts toward the total.
@@ -201,8 +203,8 @@ mod tests {
     #[test]
     fn flow_excludes_traffic_with_origins() {
         let stats = StatsTable::default();
-        stats.record_connection(key(1), Role::Origin, Reach::World);
-        stats.record_connection(key(2), Role::Peer, Reach::Site);
+        stats.record_connection(key(1), Role::Origin, Reach::PUBLIC);
+        stats.record_connection(key(2), Role::Peer, Reach::PRIVATE);
         stats.record_received(&key(1), 100);
         stats.record_received(&key(2), 5);
         stats.record_sent(&key(2), 2);
@@ -215,9 +217,9 @@ mod tests {
     #[test]
     fn connected_count_includes_each_worker_once_and_no_origins() {
         let stats = StatsTable::default();
-        stats.record_connection(key(1), Role::Origin, Reach::World);
-        stats.record_connection(key(2), Role::Peer, Reach::Site);
-        stats.record_connection(key(3), Role::Peer, Reach::Site);
+        stats.record_connection(key(1), Role::Origin, Reach::PUBLIC);
+        stats.record_connection(key(2), Role::Peer, Reach::PRIVATE);
+        stats.record_connection(key(3), Role::Peer, Reach::PRIVATE);
         assert_eq!(stats.connected_workers(), 0);
         let [first, second] = [1, 2].map(|byte| Digest([byte; 32]));
         stats.set_neighbours(first, 4, [(key(1), 4), (key(2), 0)]);

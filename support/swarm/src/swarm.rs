@@ -26,6 +26,7 @@ use crate::context::{Settings, SwarmContext};
 use crate::dial::Target;
 use crate::event::{Connection, TaskEvent};
 use crate::incoming::IncomingStream;
+use crate::internal::BlobRemoved;
 use crate::outbox;
 use crate::stats::{Flow, PeerStats};
 use crate::status::{Status, UplinkStatus};
@@ -134,7 +135,7 @@ impl Swarm {
     ) -> Result<Response<ExchangeStream>, tonic::Status> {
         let IncomingStream { key, ip, open, incoming } = stream;
         let reach = Reach::of_link(ip);
-        if self.shared.context.settings.is_near_only && reach == Reach::World {
+        if self.shared.context.settings.is_near_only && reach == Reach::PUBLIC {
             let message = "this host shares files only within its local network";
             return Err(tonic::Status::permission_denied(message));
         }
@@ -149,7 +150,8 @@ impl Swarm {
             ))
         })?;
         let (outbox, outgoing) = outbox::channel();
-        let (role, source) = (Role::Peer, Source::Peer(Subnet::of(ip)));
+        let role = Role::Peer;
+        let source = Source::Peer(Subnet::of(ip));
         let is_outbound = false;
         let connection =
             Connection { key, role, reach, source, dial: None, is_outbound, outbox, incoming };
@@ -163,7 +165,7 @@ impl Swarm {
     /// # Errors
     /// [`FetchError::Left`] if the blob is not in the swarm, or is removed in the meantime.
     pub async fn wait_until_complete(&self, digest: Digest) -> Result<(), FetchError> {
-        let removed = || FetchError::Left(digest);
+        let removed = || BlobRemoved(digest);
         let mut status = self.watch(digest).ok_or_else(removed)?;
         status.wait_for(Status::is_complete).await.map_err(|_closed| removed())?;
         Ok(())
@@ -259,7 +261,8 @@ impl Swarm {
         exchange: Exchange,
         origins: Vec<Target>,
     ) -> Result<(), FetchError> {
-        let (digest, geometry) = (blob.digest(), blob.geometry());
+        let digest = blob.digest();
+        let geometry = blob.geometry();
         let mut seed = [0; 32];
         getrandom::fill(&mut seed)?;
         let shared = &self.shared;
@@ -272,7 +275,8 @@ impl Swarm {
         }
         let rng = ChaCha8Rng::from_seed(seed);
         let (task, inbox) = Task::new(&shared.context, blob, exchange, origins, rng);
-        let (events, status) = (task.events.clone(), task.status.subscribe());
+        let events = task.events.clone();
+        let status = task.status.subscribe();
         let stop = shared.closed.child_token();
         shared.tasks.spawn(task.run(inbox, stop.clone()));
         let last_used = shared.next_lru_tick();

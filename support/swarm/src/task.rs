@@ -120,7 +120,7 @@ impl Task {
         self.next_peer += 1;
         let pieces = self.exchange.geometry().pieces();
         // Only uploads to the internet are rate-limited.
-        let path = (reach == Reach::World).then(|| Pacer::new_path(&self.settings.pace)).flatten();
+        let path = (reach == Reach::PUBLIC).then(|| Pacer::new_path(&self.settings.pace)).flatten();
         let neighbour = Neighbour {
             key,
             role,

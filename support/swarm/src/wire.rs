@@ -88,7 +88,7 @@ pub(crate) fn decode(message: v1::PeerMessage, pieces: u32) -> Result<Inbound, W
         Kind::Refuse(piece) => Message::Refuse(piece),
         Kind::Part(part) => return decode_part(part).map(Inbound::Part),
         Kind::Names(records) => return decode_records(records).map(Inbound::Records),
-        Kind::Seek(v1::PeerSeek {}) => return Ok(Inbound::Seek), // a request for peer records
+        Kind::Seek(v1::PeerSeek {}) => return Ok(Inbound::Seek),
         Kind::Accuse(key) => return Ok(Inbound::Accusation(PublicKey::from_bytes(&key)?)),
         Kind::When(probe_id) => return Ok(Inbound::Probe(probe_id)),
         Kind::ReadAt(v1::PeerReadAt { when, at_ms }) => {

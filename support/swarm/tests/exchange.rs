@@ -10,7 +10,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::{Span, Timestamp};
-use manyhands_core::peer::table::Provenance;
+use manyhands_core::internal::FromAnnouncement;
 use manyhands_core::peer::{
     Name, PeerAddress, Record, SignedRecord, Source, Subnet, Table, Tracker, Visit,
 };
@@ -21,6 +21,7 @@ use manyhands_proto::peer;
 use manyhands_proto::v1::peer_message::Kind;
 use manyhands_proto::v1::peers_client::PeersClient;
 use manyhands_proto::v1::{PeerHolds, PeerMessage, PeerNames, PeerOpen, PeerPart, PeerRecord};
+use manyhands_swarm::internal::BlobRemoved;
 use manyhands_swarm::{Blob, FetchError, Pacer, PeerDirectory, Settings, Swarm};
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
@@ -223,7 +224,8 @@ async fn local_peer_is_preferred_to_the_origin() {
 async fn peer_falls_back_to_the_origin_if_local_peers_lack_the_blob() {
     let mut network = TestNetwork::new();
     let origin = network.origin().await;
-    let (idle, peer) = (network.host(1, false).await, network.host(2, false).await);
+    let idle = network.host(1, false).await;
+    let peer = network.host(2, false).await;
     peer.discover(&idle);
     peer.fetch(&origin).await;
 }
@@ -250,7 +252,7 @@ async fn peer_found_by_peer_exchange_is_used() {
     let table = third.table.lock().unwrap();
     let entry = table.peers().find(|peer| peer.name.key == key(1)).unwrap();
     let peer = Source::Peer(Subnet::of(second.addr.ip()));
-    assert_eq!(entry.why, Provenance::Told(peer)); // learned from a peer record
+    assert_eq!(entry.why, FromAnnouncement(peer));
 }
 
 /// A peer sends records that only it has witnessed, and then sends them again without a request.
@@ -266,7 +268,6 @@ async fn unverified_records_are_ignored_and_unsolicited_records_cause_a_ban() {
     send(Kind::Open(open_message())).await;
     let mut response = client.exchange(ReceiverStream::new(rx)).await.unwrap().into_inner();
     let records_requested = async {
-        // `Seek` is a request for peer records.
         while !matches!(response.message().await.unwrap().unwrap().kind, Some(Kind::Seek(_))) {}
     };
     timeout(TIMEOUT, records_requested).await.unwrap();
@@ -288,7 +289,8 @@ fn witnessed_record(witness: &Identity, number: u8) -> PeerRecord {
     let record = Record::new(key(ORIGIN), key(number), vec![address], 1, expires_at).unwrap();
     let signed = peer::sign(&identity(number), record).unwrap();
     let visit = Visit { project: key(ORIGIN), key: key(number), address, seen_at: now() };
-    let (record, signature) = (signed.record().clone(), *signed.signature());
+    let record = signed.record().clone();
+    let signature = *signed.signature();
     SignedRecord::new(record, signature, vec![peer::witness(witness, &visit)]).unwrap().into()
 }
 
@@ -387,6 +389,5 @@ async fn adding_a_blob_twice_fails_and_leaving_removes_it() {
     let result = origin.swarm.seed(blob, 0);
     assert!(matches!(result, Err(FetchError::Twice(duplicate)) if duplicate == digest()));
     origin.swarm.leave(digest());
-    // `Left`: the blob was removed from the swarm.
-    assert!(matches!(origin.swarm.wait_until_complete(digest()).await, Err(FetchError::Left(_))));
+    assert!(matches!(origin.swarm.wait_until_complete(digest()).await, Err(BlobRemoved(_))));
 }

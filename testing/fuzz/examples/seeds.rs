@@ -19,6 +19,7 @@ use manyhands_core::trust::statement::Class;
 use manyhands_core::worker::self_assign::Commitment;
 use manyhands_proto::document::{canonical, ledger};
 use manyhands_proto::identity::Identity;
+use manyhands_proto::internal::{SlotReply, SlotReplyFrame, WireIsolationLayer};
 use manyhands_proto::v1::{self, axis, peer_message, report, signed_statement, source};
 use manyhands_proto::{chosen, peer};
 use prost::Message;
@@ -57,7 +58,8 @@ fn cluster() -> Result<(), Failure> {
     use manyhands_core::base::id::{HostId, JobId};
     use manyhands_proto::cluster::{FromLeader, encode};
 
-    let (host, replica) = (HostId(3), JobId(1).unit(2).replica(0));
+    let host = HostId(3);
+    let replica = JobId(1).unit(2).replica(0);
     let outcome = Outcome::HostError { message: "no disk".to_owned() };
     let reports = vec![ReplicaReport::unsigned(replica, outcome)];
     write("cluster", "report", &encode(&Command::Report(Report { host, reports })))?;
@@ -100,7 +102,8 @@ fn discovery() -> Result<(), Failure> {
 
 /// Peer 1's commitment to its result for self-assigned unit 5.
 fn chosen_units() -> v1::ChosenUnits {
-    let (manifest, answer) = (Digest([7; 32]), Digest([8; 32]));
+    let manifest = Digest([7; 32]);
+    let answer = Digest([8; 32]);
     let class = Class::Outputs { answer, work: 5 };
     let commitment = Commitment::new(manifest, 5, key(1), class, &[9; 32]);
     chosen::message(&manifest, &[chosen::sign(&identity(1), commitment)])
@@ -119,7 +122,7 @@ fn peer_messages() -> Result<(), Failure> {
         ("cancel", Kind::Cancel(4)),
         ("refuse", Kind::Refuse(4)),
         ("part", Kind::Part(part)),
-        ("seek", Kind::Seek(v1::PeerSeek {})), // a request for peer records
+        ("seek", Kind::Seek(v1::PeerSeek {})),
         ("accuse", Kind::Accuse(accused.into())),
         ("when", Kind::When(7)),
         ("read_at", Kind::ReadAt(v1::PeerReadAt { when: 7, at_ms: 0xdead_beef })),
@@ -135,7 +138,8 @@ fn replica() -> Option<v1::ReplicaId> {
 }
 
 fn checkpoint() -> Option<v1::Checkpoint> {
-    let (digest, state_hash) = (vec![1; 32].into(), vec![2; 32].into());
+    let digest = vec![1; 32].into();
+    let state_hash = vec![2; 32].into();
     Some(v1::Checkpoint { digest, size_bytes: 65_536, step: 8, state_hash })
 }
 
@@ -215,19 +219,20 @@ fn stream() -> Result<(), Failure> {
 
 /// A slot's `Ready` and `Ended` messages.
 fn slot() -> Result<(), Failure> {
-    use manyhands_proto::slot::v1::{
-        Ended, Note, Output, Ready, Success, Wall, ended, note, output,
+    use manyhands_proto::slot::v1::{Ended, Output, Ready, Success, ended, output};
+    let layer = WireIsolationLayer {
+        name: "network".to_owned(),
+        stands: true,
+        detail: "seccomp".to_owned(),
     };
-    // A `Wall` is an isolation layer, and `stands` means that it is active.
-    let wall = Wall { name: "network".to_owned(), stands: true, detail: "seccomp".to_owned() };
-    let ready = note::Note::Ready(Ready { isa: "x86_64".to_owned(), walls: vec![wall] });
-    seed("slot", "ready", &Note { note: Some(ready) })?;
+    let ready = SlotReply::Ready(Ready { isa: "x86_64".to_owned(), walls: vec![layer] });
+    seed("slot", "ready", &SlotReplyFrame { note: Some(ready) })?;
     let content = Some(output::Content::Inline("42\n".into()));
     let digest = manyhands_core::base::digest::Digest::of(b"42\n").as_bytes().to_vec().into();
     let output = Output { name: "stdout".to_owned(), digest, size_bytes: 3, content };
     let outcome = Some(ended::Outcome::Success(Success { outputs: vec![output] }));
-    let ended = note::Note::Ended(Ended { outcome, cpu_ms: 5, steps: 6, ..Ended::default() });
-    seed("slot", "ended", &Note { note: Some(ended) })
+    let ended = SlotReply::Ended(Ended { outcome, cpu_ms: 5, steps: 6, ..Ended::default() });
+    seed("slot", "ended", &SlotReplyFrame { note: Some(ended) })
 }
 
 fn jobs() -> Result<(), Failure> {

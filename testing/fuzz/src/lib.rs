@@ -10,10 +10,11 @@ use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::str::FromStr;
 
-use manyhands_core::api::command::{Allot, Renewal, ReplicaReport};
+use manyhands_core::api::command::{Renewal, ReplicaReport};
 use manyhands_core::api::reply::LeaseGrant;
 use manyhands_core::base::id::{HostId, JobId, ReplicaId, UnitId};
 use manyhands_core::base::{quantity, text as saved};
+use manyhands_core::internal::SetQuota;
 use manyhands_core::job::Counts;
 use manyhands_core::job::manifest::{AppVersion, Draft};
 use manyhands_core::job::requirement::Capabilities;
@@ -107,7 +108,7 @@ pub fn jobs(bytes: &[u8]) {
     check_round_trip::<v1::WhyRequest, Subject>(bytes);
     check_round_trip::<v1::UnitCounts, Counts>(bytes);
     check_parse(bytes, |request: v1::InviteRequest| convert::role(&request));
-    check_parse(bytes, Allot::try_from as fn(v1::AllotRequest) -> _);
+    check_parse(bytes, SetQuota::try_from as fn(v1::AllotRequest) -> _);
     check_parse(bytes, convert::canonical_outputs);
     check_parse(bytes, convert::ledger_rows);
 }

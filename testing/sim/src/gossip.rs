@@ -69,7 +69,8 @@ pub struct Table(Vec<Outcome>);
 /// Runs every scenario with this many workers.
 #[must_use]
 pub fn table(peers: usize, seed: u64) -> Table {
-    let (partition, delay) = (Span::ZERO, Span::ZERO);
+    let partition = Span::ZERO;
+    let delay = Span::ZERO;
     let baseline = Scenario { name: "no faults", peers, silent: 0.0, partition, delay };
     let scenarios = [
         baseline,
@@ -113,7 +114,8 @@ struct World {
 
 impl World {
     fn new(scenario: Scenario, seed: u64) -> Self {
-        let (mut rng, mut queue) = (SimRng::new(seed), Timeline::default());
+        let mut rng = SimRng::new(seed);
+        let mut queue = Timeline::default();
         let mut workers = Vec::new();
         for index in 0..scenario.peers {
             let mut table = peer::Table::new(worker_key(index), PROJECT);
@@ -160,7 +162,7 @@ impl World {
     fn send_request(&mut self, index: usize, now: Timestamp) {
         let Worker { table, queried, schedule, requests, .. } = &mut self.workers[index];
         if queried.len() < ASKED_MAX
-            && let Some(dial) = table.next_to_ask(Reach::Site, queried, now, &mut self.rng)
+            && let Some(dial) = table.next_to_ask(Reach::PRIVATE, queried, now, &mut self.rng)
         {
             *requests += 1;
             let latency = LATENCY.0.0 + self.rng.up_to(LATENCY.1.minus(LATENCY.0)).0;
@@ -173,7 +175,8 @@ impl World {
     }
 
     fn on_response(&mut self, index: usize, dial: &Dial, now: Timestamp) {
-        let (other, half) = (worker_index(&dial.name.key), self.scenario.peers / 2);
+        let other = worker_index(&dial.name.key);
+        let half = self.scenario.peers / 2;
         if now < START.plus(self.scenario.partition) && (index < half) != (other < half) {
             return self.workers[index].table.failed(dial, now, &mut self.rng);
         }
@@ -194,7 +197,8 @@ impl World {
         let mut times: Vec<Span> =
             relaying().filter_map(|worker| Some(worker.learned_at?.since(start))).collect();
         times.sort_unstable();
-        let (total, reached) = (relaying().count().max(1), times.len().max(1) as f64);
+        let total = relaying().count().max(1);
+        let reached = times.len().max(1) as f64;
         Outcome {
             scenario: self.scenario,
             reached: times.len() as f64 / total as f64,
@@ -246,7 +250,8 @@ impl fmt::Display for Table {
             |outcome: &Outcome| outcome.p95.map_or(f64::INFINITY, |p95| p95.0 as f64 / 1e3);
         writeln!(f, " peers   reached       p95  copies  requests  scenario")?;
         for outcome @ Outcome { scenario, reached, copies, requests, .. } in &self.0 {
-            let (Scenario { peers, name, .. }, reached) = (scenario, reached * 100.0);
+            let Scenario { peers, name, .. } = scenario;
+            let reached = reached * 100.0;
             let p95 = seconds(outcome);
             writeln!(
                 f,

@@ -141,7 +141,8 @@ impl Host {
             (Downlink::Welcome(_), Link::Dialing { .. }) => {
                 cx.tally.identities += u64::from(!std::mem::replace(&mut self.is_enrolled, true));
                 self.dialer.on_welcome();
-                let (heartbeat, batch_max) = (cx.heartbeat, BATCH_MAX);
+                let heartbeat = cx.heartbeat;
+                let batch_max = BATCH_MAX;
                 let welcome = Welcome { heartbeat, batch_max, takes_back: true };
                 self.handle(Event::Connected(welcome), cx);
             }
@@ -163,7 +164,8 @@ impl Host {
         if self.power.until() <= cx.now {
             self.switch_power(cx);
         }
-        let (slots, key) = (self.slots(cx), self.key());
+        let slots = self.slots(cx);
+        let key = self.key();
         let Some(process) = self.process.as_mut().filter(|_| self.state != State::Stopped) else {
             return;
         };
@@ -253,7 +255,7 @@ impl Host {
         self.power = self.power.next(self.leaves_at, &mut self.rng, cx);
         if self.power.is_on() && !was_on {
             // This population sends availability forecasts.
-            if cx.population.tells_outlook {
+            if cx.population.sends_forecasts() {
                 cx.habits.on_power_on(self.index, cx.now.since(self.accounted_until));
             }
             self.accounted_until = cx.now;

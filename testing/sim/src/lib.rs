@@ -27,6 +27,7 @@ pub mod gossip;
 pub mod guesser;
 pub mod host;
 pub mod intermittent;
+pub mod internal;
 pub mod interval;
 pub mod liveness;
 pub mod message;

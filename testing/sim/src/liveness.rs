@@ -50,7 +50,7 @@ pub fn check(seed: u64) -> Result<(), Violation> {
     let scenario = Scenario::parse(&scenario(seed))?;
     let mut world = World::new(&scenario, seed)?;
     world.run_to_end()?;
-    match (world.honest_hosts_penalised()?, world.report()?.units.spoilt) {
+    match (world.honest_hosts_penalised()?, world.report()?.units.unresolved()) {
         (0, 0) => Ok(()),
         (0, units) => Err(Violation::FailedUnits(units)),
         (hosts, _) => Err(Violation::Penalised(hosts)),

@@ -16,6 +16,7 @@ mod voting;
 use std::collections::BTreeMap;
 
 use crate::clusters::Clusters;
+use crate::internal::{ColludingLiars, IndependentLiars, QuorumLiars, SleeperLiars};
 use crate::random::{SimRng, hashed_fraction};
 
 /// A rule for accepting a unit's result.
@@ -100,12 +101,11 @@ impl Model {
         let lies_on = |share| hashed_fraction(&[6, unit.into()]) < share;
         match self.lying {
             _ if !self.is_liar(host) => Vote::truth(host),
-            Lying::Alone(share) if lies_on(share) => Vote::individual_lie(host),
-            Lying::Together(share) if lies_on(share) => Vote::shared_lie(host),
-            Lying::Owning if is_ring_unit => Vote::shared_lie(host), // holds the whole quorum
-            // `Betraying` liars earn trust first, and then lie.
-            Lying::Betraying(_) if is_betraying || is_ring_unit => Vote::shared_lie(host),
-            Lying::Alone(_) | Lying::Together(_) | Lying::Owning | Lying::Betraying(_) => {
+            IndependentLiars(share) if lies_on(share) => Vote::individual_lie(host),
+            ColludingLiars(share) if lies_on(share) => Vote::shared_lie(host),
+            QuorumLiars if is_ring_unit => Vote::shared_lie(host),
+            SleeperLiars(_) if is_betraying || is_ring_unit => Vote::shared_lie(host),
+            IndependentLiars(_) | ColludingLiars(_) | QuorumLiars | SleeperLiars(_) => {
                 Vote::truth(host)
             }
         }

@@ -64,7 +64,7 @@ impl Ring {
     /// Removes and returns a member's expired leases on units that the ring now has a result for.
     pub fn take_late_results(&mut self, host: u32) -> Vec<(ReplicaId, Variant)> {
         let Some(expired) = self.expired.get_mut(&host) else { return Vec::new() };
-        let late_result = |id: ReplicaId| Some((id, self.units.get(&id.unit)?.said?));
+        let late_result = |id: ReplicaId| Some((id, self.units.get(&id.unit)?.agreed_result()?));
         expired.extract_if(.., |id| late_result(*id).is_some()).filter_map(late_result).collect()
     }
 

@@ -114,7 +114,8 @@ impl Workload {
 
     /// The command that submits the job at `index`, including its dependencies.
     pub(crate) fn submission(&self, index: usize) -> Result<Submit, ManifestError> {
-        let (plan, previous) = (&self.jobs[index], self.digests[index.saturating_sub(1)]);
+        let plan = &self.jobs[index];
+        let previous = self.digests[index.saturating_sub(1)];
         let submit = submission(index, plan)?;
         let manifest = submit.manifest.with_dependencies(dependencies(plan, previous))?;
         Ok(Submit { digest: self.digests[index], manifest, ..submit })
@@ -193,7 +194,8 @@ pub fn result_variant(replica: &Replica) -> Option<Variant> {
 /// The checkpoint after `step` steps of a run that leads to `variant`.
 #[must_use]
 pub fn checkpoint(unit: UnitId, step: u64, variant: Variant) -> CheckpointRef {
-    let (mut digest, state_hash) = (digest(unit, variant), state_hash(unit, step, variant));
+    let mut digest = digest(unit, variant);
+    let state_hash = state_hash(unit, step, variant);
     digest.0[16..24].copy_from_slice(&step.to_le_bytes());
     CheckpointRef { digest, step, bytes: CHECKPOINT_BYTES, state_hash }
 }
@@ -231,8 +233,7 @@ pub fn submission(index: usize, plan: &JobPlan) -> Result<Submit, ManifestError>
     let names = ["m", "n"].into_iter().skip(2_usize.saturating_sub(counts.len()));
     let axis = |(name, count): (&str, u32)| Axis { name: name.to_owned(), values: range(count) };
     let axes: Vec<Axis> = names.zip(counts).map(axis).collect();
-    // `gathers` is the number of units of the previous job that each unit reads.
-    let is_dependent = plan.generations > 0 || plan.gathers > 0;
+    let is_dependent = plan.generations > 0 || plan.fan_in() > 0;
     let draft = Draft {
         name: format!("job {index}"),
         description: String::new(),
@@ -254,7 +255,8 @@ pub fn submission(index: usize, plan: &JobPlan) -> Result<Submit, ManifestError>
     };
     let digest = manifest_digest(index as u64);
     let manifest = Manifest::new(draft)?;
-    let (submitter, signature) = (SCIENTIST, Signature([0; 64]));
+    let submitter = SCIENTIST;
+    let signature = Signature([0; 64]);
     Ok(Submit {
         manifest,
         digest,
@@ -267,13 +269,13 @@ pub fn submission(index: usize, plan: &JobPlan) -> Result<Submit, ManifestError>
 
 /// The inputs that a job's units depend on. `previous` is the previous job's manifest digest.
 fn dependencies(plan: &JobPlan, previous: Digest) -> Vec<Dependency> {
-    let values = Values::Range { start: 1, end: plan.gathers.into(), step: 1 };
+    let values = Values::Range { start: 1, end: plan.fan_in().into(), step: 1 };
     let grid = vec![AxisMatch::Same(0), AxisMatch::All(Axis { name: "part".to_owned(), values })];
     let selection = Selection::Grid(grid);
     let stage = Origin::Stage { manifest: previous, selection, is_first_only: false };
     let origins = [
         (plan.generations, Origin::Previous { first: None, gathered: Vec::new() }, "state"),
-        (plan.gathers, stage, "parts"),
+        (plan.fan_in(), stage, "parts"),
     ];
     let used = origins.into_iter().filter(|(count, ..)| *count > 0);
     let output = || OUTPUT_NAME.to_owned();

@@ -141,9 +141,7 @@ impl<'a> World<'a> {
     /// If the store cannot be read.
     pub fn honest_hosts_penalised(&self) -> Result<usize, StoreError> {
         let hosts = self.coordinator.store.hosts(None, usize::MAX)?;
-        // `life` is the host's epoch, which increases with each suspension.
-        let penalised =
-            hosts.iter().filter(|host| host.counters.invalid > 0 || host.standing.life > 0);
+        let penalised = hosts.iter().filter(|host| host.counters.invalid > 0 || host.epoch() > 0);
         let indices = penalised.filter_map(|host| self.coordinator.host_index(host.id));
         let populations = indices.map(|index| self.population(index));
         let honest = populations.filter(|hosts| !hosts.is_hostile());

@@ -25,8 +25,10 @@ pub fn command(folder: &Path) -> SlotCommand {
 /// A started slot that may access only its compiled modules, and its folder.
 pub async fn warm_slot(priority: Priority, group: Option<&Path>) -> (Slot, TempDir) {
     let folder = tempfile::tempdir().unwrap();
-    let (room, group) = (AllowedPaths::default(), group.map(Path::to_owned));
-    let mut slot = Slot::new(SlotCommand { room, priority, group, ..command(folder.path()) });
+    let paths = AllowedPaths::default();
+    let group = group.map(Path::to_owned);
+    let mut slot =
+        Slot::new(SlotCommand { room: paths, priority, group, ..command(folder.path()) });
     slot.warm_up().await.unwrap();
     (slot, folder)
 }
@@ -38,7 +40,7 @@ pub fn run_spec(folder: &Path, wasm: &[u8]) -> RunSpec {
     fs::write(&module_path, prepared.bytes).unwrap();
     RunSpec {
         inline_inputs: Vec::new(),
-        furniture: None, // no environment variables or output patterns
+        furniture: None,
         module_path,
         module_digest: prepared.digest,
         args: vec!["program".to_owned()],

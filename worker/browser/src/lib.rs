@@ -7,6 +7,7 @@ mod agent;
 mod envelope;
 #[cfg(target_family = "wasm")]
 mod ffi;
+pub mod internal;
 pub mod order;
 mod slot;
 

@@ -53,9 +53,9 @@ impl Order {
     pub(crate) fn new(unit: Unit, inputs: Vec<File>) -> Self {
         let Limits { memory_bytes, output_bytes, scratch_bytes, files, log_bytes, cpu_ms } =
             unit.limits;
-        let (files, log_bytes) = (files.into(), log_bytes.into());
-        // `furniture` is the unit's guest environment.
-        let environment = unit.furniture;
+        let files = files.into();
+        let log_bytes = log_bytes.into();
+        let environment = unit.environment().cloned();
         Self {
             args: unit.args,
             stdin: unit.stdin,
@@ -72,7 +72,8 @@ impl Order {
     pub(crate) fn into_unit(self) -> Option<Unit> {
         let [memory_bytes, output_bytes, scratch_bytes, files, log_bytes, cpu_ms] =
             self.limits.try_into().ok()?;
-        let (files, log_bytes) = (u32::try_from(files).ok()?, u32::try_from(log_bytes).ok()?);
+        let files = u32::try_from(files).ok()?;
+        let log_bytes = u32::try_from(log_bytes).ok()?;
         let input = |file: File| {
             let input = Input::new(file.name, file.content);
             if file.is_common { input.common() } else { input }
@@ -140,7 +141,8 @@ impl Finished {
                     let manyhands_sandbox::Content::Inline(content) = &output.content else {
                         return None;
                     };
-                    let (name, content) = (output.name.clone(), content.clone());
+                    let name = output.name.clone();
+                    let content = content.clone();
                     finished.outputs.push(File { name, content, is_common: false });
                 }
             }

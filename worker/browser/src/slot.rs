@@ -10,7 +10,8 @@ use manyhands_sandbox::{HostError, HostErrorKind, Outcome};
 use prost::Message as _;
 
 use crate::envelope::Envelope;
-use crate::order::{Checkpoint, Finished, Order};
+use crate::internal::RunRequest;
+use crate::order::{Checkpoint, Finished};
 
 /// Checkpoints are frequent, because a tab can be closed at any moment without warning.
 const CHECKPOINT_INTERVAL: Span = Span::seconds(10);
@@ -63,7 +64,7 @@ impl<I: Instance + Default> Slot<I> {
 
     fn start(&mut self, order: bytes::Bytes, now: Timestamp) -> Result<Envelope, HostError> {
         let invalid = || HostError::new(HostErrorKind::Slot, "invalid order");
-        let mut order = Order::decode(order).map_err(|_error| invalid())?;
+        let mut order = RunRequest::decode(order).map_err(|_error| invalid())?;
         let checkpoint = order.checkpoint.take();
         self.wants_state_hash = order.wants_state_hash;
         let (layout, unit) = self.layout.take().zip(order.into_unit()).ok_or_else(invalid)?;
@@ -90,7 +91,9 @@ impl<I: Instance + Default> Slot<I> {
         self.checkpoint_at =
             Some(now.plus(CHECKPOINT_INTERVAL.max(Span(bytes / CHECKPOINT_BYTES_PER_MS))));
         let saved = saved?;
-        let (content, step, state_hash) = (saved.bytes.into(), saved.step, saved.state_hash.into());
+        let content = saved.bytes.into();
+        let step = saved.step;
+        let state_hash = saved.state_hash.into();
         let body = Checkpoint { content, step, state_hash }.encode_to_vec();
         Some(Envelope::new("checkpoint", 0, "", body))
     }

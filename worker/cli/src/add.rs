@@ -124,7 +124,8 @@ impl ConsentFlow<'_> {
         let config = Config::new(raw).map_err(Failure::bad_input)?;
         let slots = slot_program(&[])?;
         let (terms, text_digest) = consent::terms(&config, &invite, &slots, self.has_tray).await?;
-        let (key, address) = (project(&invite), invite.endpoint().to_string());
+        let key = project(&invite);
+        let address = invite.endpoint().to_string();
         let Introduction { name, job, picture } =
             Introduction::fetch(&invite, &config.data_dir).await;
         page.set_picture(picture);
@@ -137,7 +138,7 @@ impl ConsentFlow<'_> {
     fn join(&self, question: &Question) -> Result<(), Failure> {
         let Location { settings, data } = self.location;
         let Question { invite, text_digest, .. } = question;
-        consent::record(data, invite, ConsentMethod::Asked, text_digest.clone())?; // at a prompt
+        consent::record(data, invite, ConsentMethod::PROMPT, text_digest.clone())?;
         add_project(settings, invite, None).map_err(Failure::failed)
     }
 

@@ -82,7 +82,10 @@ pub(super) fn record(
     method: ConsentMethod,
     digest: String,
 ) -> Result<(), Failure> {
-    let (at, project, version, user) = (clock::now(), project(invite), text::VERSION, user());
+    let at = clock::now();
+    let project = project(invite);
+    let version = text::VERSION;
+    let user = user();
     let record =
         Record { at, event: Event::Given, project, version, text: digest, how: method, user };
     read(data)?.append(record).map_err(failure::consent)
@@ -124,7 +127,7 @@ pub(super) async fn obtain(
         _ if is_interactive() => {
             let facts = gather_facts(config, invite, slots, &consents.path()).await?;
             prompt(&facts, &Introduction::fetch(invite, &config.data_dir).await, context)?;
-            Ok(Some(ConsentMethod::Asked)) // consent was given at the prompt
+            Ok(Some(ConsentMethod::PROMPT))
         }
         // `--yes` does not override a withdrawal, or an installed service would rejoin by itself.
         ConsentState::Withdrawn(at) => Err(consent_withdrawn(at, &config.data_dir)),
@@ -134,7 +137,8 @@ pub(super) async fn obtain(
 
 /// Creates the record that withdraws `consent`.
 pub(super) fn withdrawal(consent: &Record) -> Record {
-    let (at, user) = (clock::now(), user());
+    let at = clock::now();
+    let user = user();
     Record { at, event: Event::Withdrawn, how: ConsentMethod::Leave, user, ..consent.clone() }
 }
 
@@ -149,7 +153,7 @@ async fn gather_facts(
         address: invite.endpoint().to_string(),
         nickname: config.nickname.clone(),
         isa: plain(&slot.isa),
-        isolation: slot.walls, // the isolation layers
+        isolation: slot.isolation().to_vec(),
         slots: config.slots.get(),
         low_priority: config.priority == Priority::Lowest,
         cache_bytes: config.cache_bytes_max,
@@ -179,7 +183,8 @@ fn consent_required() -> Failure {
 }
 
 fn consent_withdrawn(at: Timestamp, data_dir: &Path) -> Failure {
-    let (age, folder) = (clock::now().since(at), data_dir.display());
+    let age = clock::now().since(at);
+    let folder = data_dir.display();
     Failure::bad_input(format!("cannot join: consent was withdrawn {age} ago (see {folder})"))
         .hint("--yes cannot override a withdrawal: run this command in a terminal to agree again")
 }

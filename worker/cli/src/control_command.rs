@@ -9,6 +9,7 @@ use manyhands_core::base::quantity;
 use manyhands_core::base::time::Span;
 use manyhands_core::worker::governor::ControlCommand;
 use manyhands_worker::control::{self, DAYS_MAX, Request, SNOOZE_MAX};
+use manyhands_worker::internal::CommandRequest;
 
 use crate::context::Context;
 use crate::settings::read_config;
@@ -90,16 +91,16 @@ impl ControlSubcommand {
         let (worker, request) = match self {
             Self::Status(Status { json: false, worker }) => (worker, Request::Status),
             Self::Status(Status { json: true, worker }) => (worker, Request::Snapshot),
-            // A `Wish` is a command from the machine's owner.
-            Self::Pause(worker) => (worker, Request::Wish(ControlCommand::Pause)),
-            Self::Resume(worker) => (worker, Request::Wish(ControlCommand::Resume)),
+            Self::Pause(worker) => (worker, CommandRequest(ControlCommand::Pause)),
+            Self::Resume(worker) => (worker, CommandRequest(ControlCommand::Resume)),
             Self::Snooze(Snooze { span, worker }) => {
-                (worker, Request::Wish(ControlCommand::Snooze(span)))
+                (worker, CommandRequest(ControlCommand::Snooze(span)))
             }
-            Self::Finish(worker) => (worker, Request::Wish(ControlCommand::Finish)),
+            Self::Finish(worker) => (worker, CommandRequest(ControlCommand::Finish)),
             Self::Log(Log { days, worker }) => (worker, Request::Log { days }),
         };
-        let (folder, is_status) = (worker.folder(context)?, request == Request::Status);
+        let folder = worker.folder(context)?;
+        let is_status = request == Request::Status;
         let log = folder.join("service.log");
         let response =
             control::call(&folder, request).await.map_err(|error| match log.is_file() {

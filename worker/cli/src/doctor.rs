@@ -54,8 +54,7 @@ impl Doctor {
         let priority = raw.priority.unwrap_or_default();
         let findings = doctor::examine(slots, priority, &data_dir, &invites).await;
         let total = findings.len();
-        // `is_well` means that the check passed.
-        let failed = findings.iter().filter(|finding| !finding.is_well).count();
+        let failed = findings.iter().filter(|finding| !finding.has_passed()).count();
         if self.json {
             let row = |Finding { name, is_well: ok, detail }| Row { name, ok, detail };
             context.terminal.json(&findings.into_iter().map(row).collect::<Vec<_>>())?;
@@ -72,7 +71,8 @@ impl Doctor {
 }
 
 fn line(finding: &Finding, context: &Context) -> String {
-    let (style, marker) = if finding.is_well { (Style::Good, "ok") } else { (Style::Bad, "!!") };
+    let (style, marker) =
+        if finding.has_passed() { (Style::Good, "ok") } else { (Style::Bad, "!!") };
     let marker = style.paint(marker, context.terminal);
     // The JSON output calls isolation checks "wall: …", because scripts match that prefix.
     let name = plain(&finding.name).replacen("wall: ", "isolation: ", 1);

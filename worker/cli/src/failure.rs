@@ -2,14 +2,14 @@
 
 use manyhands_console::failure::Failure;
 use manyhands_worker::consent::ConsentError;
+use manyhands_worker::internal::{ConsentFolderError, CorruptConsentFile};
 use manyhands_worker::personal_data::DataError;
 
 pub(crate) fn consent(error: ConsentError) -> Failure {
     match error {
         // The consent file is corrupt.
-        ConsentError::Spoilt { .. } => Failure::bad_input(error),
-        // `Home` wraps a data folder error.
-        ConsentError::Io { .. } | ConsentError::Home(_) => Failure::failed(error),
+        CorruptConsentFile { .. } => Failure::bad_input(error),
+        ConsentError::Io { .. } | ConsentFolderError(_) => Failure::failed(error),
     }
 }
 

@@ -64,7 +64,7 @@ async fn list_coordinators(terminal: Terminal) -> Result<Failure, Failure> {
 
 #[cfg(test)]
 mod tests {
-    use manyhands_net::link::Endpoint;
+    use manyhands_net::internal::LanEndpoint;
 
     use super::*;
 
@@ -75,8 +75,7 @@ mod tests {
         let parse = |text: String| text.parse::<Join>();
         assert!(matches!(parse("lan".into()), Ok(Join::Lan)));
         let nearby = |join| match join {
-            // `Nearby` is a coordinator that is discovered on the local network.
-            Ok(Join::Invite(invite)) => matches!(invite.endpoint(), Endpoint::Nearby(_)),
+            Ok(Join::Invite(invite)) => matches!(invite.endpoint(), LanEndpoint(_)),
             Ok(Join::Lan) | Err(_) => false,
         };
         assert!(nearby(parse(format!("lan#{KEY}"))) && nearby(parse(format!("lan#{KEY}.s3cret"))));

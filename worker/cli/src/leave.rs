@@ -6,7 +6,7 @@ use clap::Args;
 use manyhands_console::failure::Failure;
 use manyhands_worker::config::RawConfig;
 use manyhands_worker::consent as consents;
-use manyhands_worker::consent::ConsentError;
+use manyhands_worker::internal::ConsentFolderError;
 use manyhands_worker::{DataFolderError, joined_projects};
 
 use super::{consent, settings};
@@ -42,7 +42,7 @@ impl Leave {
         let filter = self.project.as_ref();
         let is_selected = |key: &str| filter.is_none_or(|name| matches_project(key, name, &raw));
         let projects = match consents.withdraw(is_selected, consent::withdrawal) {
-            Err(ConsentError::Home(DataFolderError::Busy(_))) => {
+            Err(ConsentFolderError(DataFolderError::Busy(_))) => {
                 running::check_stoppable(&data_dir).await?;
                 let projects = consents.withdraw_unlocked(is_selected, consent::withdrawal);
                 let projects = projects.map_err(failure::consent)?;

@@ -112,7 +112,7 @@ fn row(peer: &PeerView) -> Vec<String> {
         Some(ms) => format!("{} ago", manyhands_core::base::time::Span(ms / 1_000 * 1_000)),
         None => "-".to_owned(),
     };
-    let note = match (peer.is_blamed, peer.failures) {
+    let note = match (peer.is_banned(), peer.failures) {
         (true, _) => "blocked: sent corrupt data".to_owned(),
         (false, 0) => String::new(),
         (false, failures) => format!("failed connections: {failures}"),

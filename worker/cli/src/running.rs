@@ -4,9 +4,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use manyhands_console::failure::Failure;
+use manyhands_worker::DataFolderError;
 use manyhands_worker::control::{self, Request, Snapshot};
+use manyhands_worker::internal::WorkerFolderError;
 use manyhands_worker::personal_data::{DataError, Folder};
-use manyhands_worker::{DataFolderError, WorkerError};
 use tokio::time::{Instant, sleep};
 
 use crate::context::Context;
@@ -62,5 +63,5 @@ pub(super) async fn lock(folder: &Path, context: &Context) -> Result<Folder, Fai
 }
 
 fn is_busy(error: &DataError) -> bool {
-    matches!(error, DataError::Worker(WorkerError::Home(DataFolderError::Busy(_))))
+    matches!(error, DataError::Worker(WorkerFolderError(DataFolderError::Busy(_))))
 }

@@ -54,8 +54,8 @@ impl StatusLog {
             }
         }
         self.recent_jobs.drain(..self.recent_jobs.len().saturating_sub(RECENT_JOBS_MAX));
-        // `governed` is the governor's decision, and `sentence` describes it.
-        let (before, after) = (&self.previous.governed, &current.governed);
+        let before = self.previous.governor();
+        let after = current.governor();
         // Mention the absence of limits only when a limit was just lifted.
         let is_notable = after.reason.is_some() || before.reason.is_some();
         if (after.slots, &after.reason) != (before.slots, &before.reason) && is_notable {
@@ -78,25 +78,24 @@ impl StatusLog {
     }
 }
 
-/// Describes a change in the connection to a coordinator. `place` is the coordinator's address, and
-/// `away` is the cause of an outage.
+/// Describes a change in the connection to a coordinator.
 fn coordinator_line(
     previous: &CoordinatorStatus,
     current: &CoordinatorStatus,
     draining: bool,
 ) -> Option<String> {
-    let moved = current.connected && current.place != previous.place;
+    let moved = current.connected && current.address() != previous.address();
     // Report a refusal even if the worker has never been connected.
     let is_refused = current.refused.is_some() && previous.refused.is_none();
     if current.connected != previous.connected || moved || is_refused {
         return Some(match (current.connected, &current.refused) {
-            (true, _) => format!("connected to {}", current.place),
+            (true, _) => format!("connected to {}", current.address()),
             (false, Some(reason)) => format!("no work for now: {reason}"),
             (false, None) if draining => "the coordinator is unreachable".to_owned(),
             (false, None) => "the coordinator is unreachable; retrying".to_owned(),
         });
     }
-    let is_first = previous.away.is_none() && current.place.is_empty();
+    let is_first = previous.away.is_none() && current.address().is_empty();
     let reason = current.away.as_ref().filter(|_| is_first)?;
     Some(format!("waiting for the coordinator, which is unreachable: {reason}"))
 }

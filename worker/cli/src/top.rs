@@ -14,7 +14,8 @@ use futures_util::StreamExt as _;
 use manyhands_console::failure::Failure;
 use manyhands_console::signals::Signals;
 use manyhands_console::terminal::plain;
-use manyhands_worker::control::{self, Request, Snapshot, SnapshotStream};
+use manyhands_worker::control::{self, Snapshot, SnapshotStream};
+use manyhands_worker::internal::CommandRequest;
 
 use self::keys::{Action, Keys};
 use self::screen::Screen;
@@ -80,8 +81,7 @@ async fn watch(
                     Action::Scroll(lines) => view.scroll(lines),
                     Action::Notice(notice) => view.show_notice(notice),
                     Action::Send(command) => {
-                        // A `Wish` is a command from the machine's owner.
-                        let response = control::call(folder, Request::Wish(command)).await;
+                        let response = control::call(folder, CommandRequest(command)).await;
                         let response = response.map_err(Failure::failed)?;
                         view.show_notice(response.lines().next().unwrap_or_default());
                     }

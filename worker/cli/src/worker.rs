@@ -134,15 +134,15 @@ impl Worker {
         }
         let raw = self.load_config(invites, context)?;
         apply_proxy(&raw);
-        let (is_sharing_chosen, update) = (raw.peers.mode.is_some(), raw.update.clone());
+        let is_sharing_chosen = raw.peers.mode.is_some();
+        let update = raw.update.clone();
         let proxy = raw.proxy.clone();
         let mut config = Config::new(raw).map_err(Failure::bad_input)?;
         let updates = UpdateChecker::new(&update, proxy.as_ref(), &config.data_dir)?;
         let data = config.data_dir.clone();
         consent::skip_withdrawn(&mut config, context)?;
         let method = consent::require(&config, &slots, yes, context).await?;
-        // `Asked` means that consent was just given at the prompt.
-        if method == Some(ConsentMethod::Asked) && !is_sharing_chosen {
+        if method == Some(ConsentMethod::PROMPT) && !is_sharing_chosen {
             consent::sharing::choose(&mut config)?;
         }
         let mut signals = Signals::listen()?;

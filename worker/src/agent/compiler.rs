@@ -109,15 +109,16 @@ impl Compiler {
         let (requests, queue) = mpsc::channel(REQUESTS_MAX);
         let (duty_cycle, duty_cycle_rx) = watch::channel(DutyCycle::FULL);
         let (progress_tx, progress) = watch::channel(None);
-        // `room` holds the paths that a process may access.
         let writer = (!isolation::CAN_NARROW).then(|| {
             let mut command = command.clone();
-            command.room.writable.push(command.compiled_folder.clone()); // the allowed paths
+            let compiled_folder = command.compiled_folder.clone();
+            command.allowed_paths_mut().writable.push(compiled_folder);
             Slot::new(command)
         });
-        command.room.writable.push(folder.clone());
+        command.allowed_paths_mut().writable.push(folder.clone());
         let processes = Processes { writer, slot: Slot::new(command) };
-        let (throttle, bytes_per_ms) = (Throttle::new(duty_cycle_rx, 0), INITIAL_BYTES_PER_MS);
+        let throttle = Throttle::new(duty_cycle_rx, 0);
+        let bytes_per_ms = INITIAL_BYTES_PER_MS;
         let state =
             CompilerTask { throttle, progress_tx, folder, limits, bytes_per_ms, last: None };
         let mut task = JoinSet::new();
@@ -225,7 +226,7 @@ impl CompilerTask {
         if let Some(WarmUp { inputs, memory_bytes, image }) = &module.warm_up {
             (spec.inputs, spec.image) = (inputs.clone(), Some(image.clone()));
             spec.limits.memory_bytes = *memory_bytes;
-            spec.furniture = Some(GuestEnvironment::default()); // The guest's environment.
+            *spec.environment_mut() = Some(GuestEnvironment::default());
         }
         let mut run =
             slot.start(&spec).await.map_err(|error| HostError::new(HostErrorKind::Slot, error))?;
@@ -295,7 +296,8 @@ impl CompilerTask {
 /// Moves a memory image to where slots look for it. Otherwise each slot would repeat the warm-up.
 async fn install_image(output: &Output, image: &Path) -> Result<(), HostError> {
     let Content::File(path) = &output.content else { return Ok(()) };
-    let (path, image) = (path.clone(), image.to_owned());
+    let path = path.clone();
+    let image = image.to_owned();
     let result = blocking(move || move_file(&path, &image)).await;
     result.map_err(|error| HostError::new(HostErrorKind::Disk, error))
 }

@@ -35,7 +35,7 @@ impl Connection {
 
     pub(super) fn detach(&mut self, reason: &SessionError) {
         self.attached = None;
-        self.refusal = reason.pushback().map(|_| reason.to_string()); // has a retry delay
+        self.refusal = reason.retry_delay().map(|_| reason.to_string());
         self.outage = self.refusal.is_none().then(|| reason.to_string());
     }
 

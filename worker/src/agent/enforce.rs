@@ -57,7 +57,7 @@ impl Agent {
             () if is_connected && any_project(is_fetching) => Reason::Fetching,
             () if is_connected => Reason::NoWork,
             () if any_project(|project| project.connection.refusal.is_some()) => Reason::Refused,
-            () => Reason::Away, // the coordinator is unreachable
+            () => Reason::COORDINATOR_UNREACHABLE,
         })
     }
 
@@ -87,7 +87,7 @@ impl Agent {
 
     /// Suspends a slot. Unless the stop is urgent, its program may checkpoint first.
     fn request_suspension(&mut self, slot: usize) {
-        let may_checkpoint = self.machine.governor.decision.stop == Stop::Saved;
+        let may_checkpoint = self.machine.governor.decision.stop == Stop::AFTER_CHECKPOINT;
         match self.machine.modes[slot] {
             SlotMode::Running if may_checkpoint && self.can_checkpoint(slot) => {
                 self.machine.pool.checkpoint(slot);
@@ -116,12 +116,12 @@ impl Agent {
                 continue;
             }
             let is_reclaimed = match machine.governor.decision.memory {
-                Memory::Kept => false, // no program is evicted
+                Memory::KEEP_ALL => false,
                 // Evict only the programs that have a checkpoint.
-                Memory::OfSaved => machine.assignments[slot].is_none_or(|it| {
+                Memory::RELEASE_CHECKPOINTED => machine.assignments[slot].is_none_or(|it| {
                     projects[it.project.0].protocol.checkpoints().newest(it.replica).is_some()
                 }),
-                Memory::OfAll => true, // evict every program
+                Memory::RELEASE_ALL => true,
             };
             if is_reclaimed || machine.last_used[slot].elapsed() > IDLE_SLOT_TIMEOUT {
                 machine.modes[slot] = SlotMode::Evicted;

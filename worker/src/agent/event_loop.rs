@@ -138,7 +138,8 @@ impl Agent {
     /// The limits that the governor and the other projects impose on a project.
     fn conditions(&self, index: ProjectIndex) -> Conditions {
         let governor = &self.machine.governor;
-        let (decision, slots) = (&governor.decision, self.slots_for(index));
+        let decision = &governor.decision;
+        let slots = self.slots_for(index);
         let is_finishing = governor.owner_command() == ControlCommand::Finish;
         let has_no_share = slots == 0 && self.machine.has_several_projects();
         // The coordinator refuses the claims of a host that has no verified work.
@@ -156,7 +157,7 @@ impl Agent {
                 (None, true) => Network::UploadOnly,
                 (None, false) => Network::Allowed,
             },
-            outlook: governor.forecast, // expected availability
+            outlook: governor.forecast,
         }
     }
 }

@@ -1,7 +1,4 @@
 //! Drives the governor: feeds it sensor readings and the time, and saves its statistics.
-//!
-//! In the governor's API, a `wish` is the owner's command, the `tally` holds the daily statistics,
-//! `Spent` is the usage of the daily budgets, and the `outlook` is the availability forecast.
 
 use std::time::Duration;
 
@@ -60,8 +57,10 @@ pub(super) struct GovernorDriver {
 impl GovernorDriver {
     /// Resumes from the state that the previous process saved.
     pub(super) fn new(config: &Config, state_files: StateFiles) -> Self {
-        let (limits, rules) = (config.owner.limits, &config.owner.rules);
-        let (slots, slot_bytes) = (config.slots.get(), config.slot_share_bytes());
+        let limits = config.owner.limits;
+        let rules = &config.owner.rules;
+        let slots = config.slots.get();
+        let slot_bytes = config.slot_share_bytes();
         let machine = Machine { cores: probe::cores().get(), slots, slot_bytes };
         let mut core = Governor::new(machine, limits, rules.clone(), state_files.read_tally());
         core.set_command(state_files.read_command(), clock::uptime());

@@ -35,7 +35,7 @@ impl Agent {
                 let title = format!("Computing {} for {}", units(count), self.busy_projects());
                 new("computing", &title, String::new())
             }
-            (WorkerState::Waiting(Reason::Away), _) => {
+            (WorkerState::Waiting(Reason::COORDINATOR_UNREACHABLE), _) => {
                 new("offline", "Not connected", cause(|it| it.connection.outage.clone()))
             }
             (WorkerState::Waiting(Reason::Refused), _) => {

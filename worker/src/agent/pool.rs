@@ -50,8 +50,7 @@ impl SlotPool {
         let senders = (0..slots).map(|index| {
             let (command_tx, commands) = mpsc::channel(COMMANDS_MAX);
             let mut slot_command = slot_command.clone();
-            // `room` holds the paths that the slot may access.
-            slot_command.room.writable.push(slot_folder(slots_folder, index));
+            slot_command.allowed_paths_mut().writable.push(slot_folder(slots_folder, index));
             let (duty_cycle, receiver) = watch::channel(DutyCycle::FULL);
             let throttle = Throttle::new(receiver, index);
             let task = SlotTask { index, commands, throttle, events: sender.clone() };

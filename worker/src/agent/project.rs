@@ -220,7 +220,7 @@ impl Project {
     pub(super) fn next_memory_bytes(&self) -> Option<u64> {
         let next = self.protocol.leases().next_ready()?;
         let draft = next.job.as_ref()?.manifest.draft();
-        Some(run_spec::limits(draft, next.grant.lease.raised).memory_bytes)
+        Some(run_spec::limits(draft, next.grant.lease.raised_limits()).memory_bytes)
     }
 
     /// Whether nothing is left to compute or to report.

@@ -8,6 +8,7 @@ use super::state::Agent;
 use crate::clock;
 use crate::control::snapshot::DaySummary;
 use crate::control::{AgentCall, AgentRequest, Media, Request};
+use crate::internal::CommandRequest;
 
 impl Agent {
     pub(super) fn on_request(&mut self, AgentCall { request, reply }: AgentCall) {
@@ -50,7 +51,7 @@ impl Agent {
                 serde_json::to_string(&views).unwrap_or_default()
             }
             // A command from the machine's owner.
-            Request::Wish(command) => {
+            CommandRequest(command) => {
                 self.machine.remote.on_local_command();
                 self.machine.governor.set_owner_command(command);
                 self.govern();

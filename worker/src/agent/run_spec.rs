@@ -48,8 +48,9 @@ pub(super) fn build(
     config: &Config,
 ) -> Result<RunSpec, RunSpecError> {
     let Run { grant: Grant { lease, keys, .. }, job, inputs } = run;
-    // `raised` holds the limits that override the manifest's after a retry.
-    let (draft, index, raised) = (job.manifest.draft(), lease.replica.unit.index, lease.raised);
+    let draft = job.manifest.draft();
+    let index = lease.replica.unit.index;
+    let raised = lease.raised_limits();
     if raised.check(draft).is_err() || raised.memory_bytes > Some(config.slot_memory_bytes) {
         return Err(RunSpecError::RaisedLimits);
     }
@@ -90,7 +91,7 @@ pub(super) fn build(
         inline_inputs,
         seed: job.manifest.unit_seed(&job.digest, index),
         limits,
-        furniture: guest::environment(draft, &unit), // The guest's environment variables.
+        furniture: guest::environment(draft, &unit),
         resume: inputs.resume.as_ref().map(|pin| pin.path()),
         checkpoint_folder: (draft.app.kind == Kind::Step).then(|| folder.to_owned()),
         checkpoint_interval: clock::duration(config.checkpoint_interval),
@@ -124,7 +125,9 @@ fn add_dependent(
         match content {
             Content::Memory(bytes) => inline.push((guest_path, bytes.clone())),
             Content::Cached(pin) => {
-                let (host_path, digest, key) = (pin.path(), pin.digest().0, None);
+                let host_path = pin.path();
+                let digest = pin.digest().0;
+                let key = None;
                 files.push(InputFile { guest_path, host_path, digest, key, is_common: false });
             }
         }

@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::RunDuration;
 use manyhands_core::schedule::share;
 use manyhands_core::worker::protocol::{Failure, FailureKind, RunEvent};
 use manyhands_sandbox::Outcome;
@@ -83,7 +84,8 @@ pub(super) fn on_slot_event(
     machine: &mut Machine,
 ) {
     let Some(assignment) = &mut machine.assignments[slot] else { return };
-    let (project, replica) = (&mut projects[assignment.project.0], assignment.replica);
+    let project = &mut projects[assignment.project.0];
+    let replica = assignment.replica;
     if assignment.state == RunState::Abandoned {
         if matches!(event, SlotEvent::Ended(_) | SlotEvent::Killed) {
             machine.clear_folder(slot);
@@ -116,7 +118,7 @@ pub(super) fn on_slot_event(
             assignment.state = RunState::StoringOutputs;
             machine.record_cpu_time(slot, run.usage.cpu_ms);
             project.computed_ms = project.computed_ms.saturating_add(run.usage.cpu_ms);
-            project.on_run(replica, RunEvent::Took(Span(run.usage.wall_ms))); // run duration
+            project.on_run(replica, RunDuration(Span(run.usage.wall_ms)));
             match run.outcome {
                 Outcome::Drained(checkpointed) => {
                     project.on_run(replica, RunEvent::Checkpointed(checkpointed.path));

@@ -92,7 +92,8 @@ impl Agent {
     /// The peer traffic of all projects together.
     fn sharing_summary(&self) -> Sharing {
         let governor = &self.machine.governor;
-        let (tally, no_network) = (governor.core.tally(), governor.decision.no_network.as_ref());
+        let tally = governor.core.tally();
+        let no_network = governor.decision.no_network.as_ref();
         let summaries = self.projects.iter().map(|it| it.peers.summary(tally, no_network));
         summaries.reduce(Sharing::merge).unwrap_or_default()
     }
@@ -226,7 +227,7 @@ mod tests {
             hard_deadline_at: Timestamp(2),
             resume_from: None,
             replay: None,
-            raised: Default::default(), // no limit overrides
+            raised: Default::default(),
         };
         assert_eq!(explain_lease(&grant), "replica 2 of unit 17, assigned by the coordinator");
     }

@@ -26,7 +26,7 @@ impl Agent {
             for (slot, entry) in status.slots.iter_mut().enumerate() {
                 changed |= self.update_slot(slot, entry);
             }
-            changed | self.update_governor(&mut status.governed) // the governor's decision
+            changed | self.update_governor(status.governor_mut())
         });
     }
 
@@ -73,8 +73,8 @@ impl Agent {
         let Assignment { project, replica, .. } = self.machine.assignments[slot]?;
         let lease = self.projects[project.0].protocol.leases().get(replica)?;
         let job = lease.job.as_ref()?.manifest.draft().name.clone();
-        let (progress_ppm, stopped) =
-            (lease.progress_ppm, self.machine.modes[slot] != SlotMode::Running);
+        let progress_ppm = lease.progress_ppm;
+        let stopped = self.machine.modes[slot] != SlotMode::Running;
         let replica = Running { project: project.0, replica, job, progress_ppm, stopped };
         (lease.phase == Phase::Running).then_some(replica)
     }
@@ -83,11 +83,10 @@ impl Agent {
 /// Updates a coordinator's status. Returns whether it changed.
 fn update_coordinator(entry: &mut CoordinatorStatus, project: &Project) -> bool {
     let attached = project.connection.attached.as_ref();
-    // `place` is the address of the last connection.
     let current = CoordinatorStatus {
         connected: attached.is_some(),
         place: attached
-            .map_or_else(|| entry.place.clone(), |attached| attached.endpoint.to_string()),
+            .map_or_else(|| entry.address().to_owned(), |attached| attached.endpoint.to_string()),
         refused: project.connection.refusal.clone(),
         away: project.connection.outage.clone(),
     };

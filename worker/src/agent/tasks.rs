@@ -7,6 +7,7 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::ReplicaId;
+use manyhands_core::internal::ReuploadTask;
 use manyhands_core::unit::replica::CheckpointRef;
 use manyhands_core::worker::protocol::{
     Failure, FailureKind, Fetch, JobDescription, Task, TaskId, TaskOutput,
@@ -92,7 +93,7 @@ impl TaskRunner {
             }
             Task::UploadCheckpoint(replica, _, blob) => upload(channel(), replica, vec![blob]),
             Task::UploadOutputs(replica, blobs) => upload(channel(), replica, blobs),
-            Task::Resupply(digests) => resupply(channel(), self.cache.clone(), digests),
+            ReuploadTask(digests) => resupply(channel(), self.cache.clone(), digests),
         };
         let finished = move |result| Finished { id, result, frees_slot };
         match execution {
@@ -159,8 +160,9 @@ impl TaskRunner {
             let path = pin.path();
             let header = cache::blocking(move || checkpoint::inspect(&path)).await;
             let header = header.map_err(|error| Failure::new(FailureKind::Host, &error))?;
-            let (digest, bytes, state_hash) =
-                (pin.digest(), pin.bytes(), Digest(header.state_hash));
+            let digest = pin.digest();
+            let bytes = pin.bytes();
+            let state_hash = Digest(header.state_hash);
             let checkpoint = CheckpointRef { digest, step: header.step, bytes, state_hash };
             Ok(TaskOutput::Checkpoint(checkpoint, Arc::new(pin)))
         };
@@ -184,7 +186,8 @@ impl TaskRunner {
             Execution::Background
         };
         let seal = || Box::new(self.identity.seal_salt(&job.digest, replica.unit.index));
-        let (salt, cache) = (is_unnumbered(replica).then(seal), self.cache.clone());
+        let salt = is_unnumbered(replica).then(seal);
+        let cache = self.cache.clone();
         execute(Box::pin(async move {
             let stored = outputs::report(replica, &job, run, options, &cache).await;
             let (mut report, blobs) = stored.map_err(|error| failure::from_output(&error))?;

@@ -94,8 +94,7 @@ async fn wait_for_swarm(swarm: &Swarm, digest: Digest) -> bool {
         if current.is_complete() {
             return true;
         }
-        // `is_alone`: the swarm has no neighbours and no pending connections.
-        if current.pieces > 0 && current.is_alone {
+        if current.pieces > 0 && current.has_no_peers() {
             tracing::debug!(%digest, held = current.held, "no other worker offers the file");
             return false;
         }
@@ -158,8 +157,10 @@ fn missing_ranges(blob: &Blob) -> Vec<Range<u64>> {
 }
 
 async fn open_partial(shared: &Shared, pin: &Pin) -> Result<Blob, DownloadError> {
-    let (digest, bytes) = (pin.digest, pin.bytes);
-    let (data, outboard) = (shared.path(State::Pieces, digest), shared.outboard(digest));
+    let digest = pin.digest;
+    let bytes = pin.bytes;
+    let data = shared.path(State::Pieces, digest);
+    let outboard = shared.outboard(digest);
     let blob = blocking(move || Blob::partial(&data, &outboard, digest, bytes)).await;
     Ok(blob.map_err(|error| blob_error(shared, digest, error))?)
 }

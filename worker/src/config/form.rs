@@ -35,7 +35,8 @@ pub(crate) struct Field {
     /// Whether a change takes effect only after a restart.
     pub(crate) is_from_start: bool,
     /// The value in effect until the restart, if the file has changed since startup.
-    pub(crate) until_then: Option<String>,
+    #[serde(rename = "until_then")]
+    pub(crate) running_value: Option<String>,
 }
 
 /// One allowed value of a field.
@@ -74,7 +75,7 @@ pub(crate) fn fields(text: &str) -> Vec<Field> {
             label: label.to_owned(),
             choices: Vec::new(),
             is_from_start: false,
-            until_then: None,
+            running_value: None,
             name,
         }
     };
@@ -101,13 +102,13 @@ pub(crate) fn fields(text: &str) -> Vec<Field> {
     fields
 }
 
-/// Sets `until_then` on each field that needs a restart and differs from `at_start`.
+/// Sets `running_value` on each field that needs a restart and differs from `at_start`.
 pub(crate) fn mark_pending_restart(fields: &mut [Field], at_start: &[Field], config: &Config) {
     for field in fields.iter_mut().filter(|field| field.is_from_start) {
         let original = at_start.iter().find(|original| original.name == field.name);
         let has_changed =
             original.is_some_and(|original| original.effective_value() != field.effective_value());
-        field.until_then = has_changed.then(|| running_value(&field.name, config)).flatten();
+        field.running_value = has_changed.then(|| running_value(&field.name, config)).flatten();
     }
 }
 

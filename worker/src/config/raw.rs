@@ -7,9 +7,9 @@ use std::num::NonZeroU32;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
-use manyhands_core::base::path::at_home;
 use manyhands_core::base::text::{decode, explained};
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::expand_home;
 use manyhands_net::link::Proxy;
 use manyhands_os::advice;
 use manyhands_proto::invite::Invite;
@@ -171,7 +171,7 @@ impl RawConfig {
         let bytes = std::fs::read(path).map_err(read_error)?;
         let invalid_text = |error| read_error(io::Error::new(io::ErrorKind::InvalidData, error));
         let raw = Self::parse(&decode(bytes).map_err(invalid_text)?, path)?;
-        let data_dir = raw.data_dir.map(|path| at_home(path, std::env::home_dir()));
+        let data_dir = raw.data_dir.map(|path| expand_home(path, std::env::home_dir()));
         Ok(Self { data_dir, ..raw })
     }
 

@@ -8,7 +8,7 @@ use manyhands_core::base::time::Span;
 use manyhands_core::worker::energy::{CORE_POWER, Power};
 use manyhands_core::worker::memory::MemoryBudget;
 use manyhands_core::worker::self_assign::AWAY_AFTER;
-use manyhands_net::link::Endpoint;
+use manyhands_net::internal::LanEndpoint;
 
 use super::bounds::{check_name, require};
 use super::error::ConfigError;
@@ -137,7 +137,7 @@ impl Config {
     /// Checks that the values are within their ranges.
     fn check(&self) -> Result<(), ConfigError> {
         check_name("nickname", &self.nickname)?;
-        let is_nearby = |it: &ProjectConfig| matches!(it.invite.endpoint(), Endpoint::Nearby(_));
+        let is_nearby = |it: &ProjectConfig| matches!(it.invite.endpoint(), LanEndpoint(_));
         let is_reachable = self.lan || !self.projects.iter().any(is_nearby);
         require("lan", is_reachable, "must be true for a `lan#KEY` invite")?;
         let memory = self.slot_memory_bytes >= SLOT_MEMORY_BYTES_MIN;

@@ -1,11 +1,13 @@
 //! Tests writing, reading and evaluating consent records.
 
 use super::*;
+use crate::internal::ConsentFolderError;
 
 fn record(second: u64, event: Event, project: &str, version: u32) -> Record {
-    // Consent is given at a prompt (`Asked`), and withdrawn by the `leave` command.
-    let method = if event == Event::Given { ConsentMethod::Asked } else { ConsentMethod::Leave };
-    let (text, user) = ("9f2c".to_owned(), "ada \"l\"".to_owned());
+    // Consent is given at a prompt, and withdrawn by the `leave` command.
+    let method = if event == Event::Given { ConsentMethod::PROMPT } else { ConsentMethod::Leave };
+    let text = "9f2c".to_owned();
+    let user = "ada \"l\"".to_owned();
     let at = Timestamp(1_800_000_000_000 + second * 1_000);
     Record { at, event, project: project.to_owned(), version, text, how: method, user }
 }
@@ -54,8 +56,7 @@ fn withdrawal_fails_while_a_worker_runs() {
     consents.append(record(1, Event::Given, "primes", 1)).unwrap();
     let worker = DataFolder::open(dir.path()).unwrap();
     let result = consents.withdraw(|_| true, |record| record.clone());
-    // `Home` wraps an error of the data folder.
-    assert!(matches!(result, Err(ConsentError::Home(DataFolderError::Busy(_)))));
+    assert!(matches!(result, Err(ConsentFolderError(DataFolderError::Busy(_)))));
     drop(worker);
     assert_eq!(Consents::read(dir.path()).unwrap().state("primes", 1), ConsentState::Given);
 }

@@ -1,5 +1,6 @@
 //! The requests of the control socket, and their one-line text form.
 
+use crate::internal::CommandRequest;
 use std::fmt;
 use std::str::FromStr;
 
@@ -65,10 +66,10 @@ impl fmt::Display for Request {
             Self::Remote(false) => f.write_str("remote off"),
             Self::Stop => f.write_str("exit"),
             Self::Peers => f.write_str("peers"),
-            Self::Wish(ControlCommand::Pause) => f.write_str("pause"),
-            Self::Wish(ControlCommand::Resume) => f.write_str("resume"),
-            Self::Wish(ControlCommand::Snooze(span)) => write!(f, "snooze {}", span.0),
-            Self::Wish(ControlCommand::Finish) => f.write_str("finish"),
+            CommandRequest(ControlCommand::Pause) => f.write_str("pause"),
+            CommandRequest(ControlCommand::Resume) => f.write_str("resume"),
+            CommandRequest(ControlCommand::Snooze(span)) => write!(f, "snooze {}", span.0),
+            CommandRequest(ControlCommand::Finish) => f.write_str("finish"),
         }
     }
 }
@@ -91,13 +92,13 @@ impl FromStr for Request {
             ["remote", switch @ ("on" | "off")] => Some(Self::Remote(switch == "on")),
             ["exit"] => Some(Self::Stop),
             ["peers"] => Some(Self::Peers),
-            ["pause"] => Some(Self::Wish(ControlCommand::Pause)),
-            ["resume"] => Some(Self::Wish(ControlCommand::Resume)),
+            ["pause"] => Some(CommandRequest(ControlCommand::Pause)),
+            ["resume"] => Some(CommandRequest(ControlCommand::Resume)),
             ["snooze", ms] => {
                 let span = ms.parse().ok().map(Span).filter(|span| *span <= SNOOZE_MAX);
-                span.map(|span| Self::Wish(ControlCommand::Snooze(span)))
+                span.map(|span| CommandRequest(ControlCommand::Snooze(span)))
             }
-            ["finish"] => Some(Self::Wish(ControlCommand::Finish)),
+            ["finish"] => Some(CommandRequest(ControlCommand::Finish)),
             _ => None,
         };
         request.ok_or_else(|| RequestError(line.trim().to_owned()))
@@ -117,10 +118,10 @@ mod tests {
             Request::Page,
             Request::Log { days: 7 },
             Request::Peers,
-            Request::Wish(ControlCommand::Pause),
-            Request::Wish(ControlCommand::Resume),
-            Request::Wish(ControlCommand::Snooze(Span::hours(2))),
-            Request::Wish(ControlCommand::Finish),
+            CommandRequest(ControlCommand::Pause),
+            CommandRequest(ControlCommand::Resume),
+            CommandRequest(ControlCommand::Snooze(Span::hours(2))),
+            CommandRequest(ControlCommand::Finish),
         ] {
             assert_eq!(request.to_string().parse(), Ok(request));
         }

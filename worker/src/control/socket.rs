@@ -87,7 +87,8 @@ impl Socket {
         while !handle.is_closed() {
             match self.0.accept().await {
                 Ok(stream) => {
-                    let (handle, open_page) = (handle.clone(), Arc::clone(&open_page));
+                    let handle = handle.clone();
+                    let open_page = Arc::clone(&open_page);
                     // An error only means that the client went away.
                     connections
                         .spawn(async move { drop(respond(stream, &handle, &*open_page).await) });
@@ -159,7 +160,6 @@ pub async fn call(folder: &Path, request: Request) -> Result<String, ControlErro
         Ok(response)
     };
     let timed_out = |_elapsed| Err(io::ErrorKind::TimedOut.into());
-    // `Silent`: the connection failed or timed out.
     timeout(2 * IO_TIMEOUT, read).await.unwrap_or_else(timed_out).map_err(ControlError::Silent)
 }
 

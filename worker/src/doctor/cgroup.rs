@@ -2,6 +2,7 @@
 //! optional, so this check never fails.
 
 use super::finding::Finding;
+use crate::internal::ThreadedCgroup;
 use crate::slots::{self, CgroupError, DelegatedCgroup, Priority};
 
 /// Each controller, and the name of its resource.
@@ -37,10 +38,7 @@ fn advice(error: &CgroupError) -> &'static str {
              install`, set Delegate=yes in your systemd unit, or run `systemd-run --user --scope \
              -p Delegate=yes -p CPUWeight=1 manyhands worker …`"
         }
-        // `OfThreads` is a threaded cgroup, whose children cannot contain processes.
-        CgroupError::OfThreads { .. } | CgroupError::Refused { .. } => {
-            "programs share the worker's cgroup"
-        }
+        ThreadedCgroup { .. } | CgroupError::Refused { .. } => "programs share the worker's cgroup",
     }
 }
 

@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     fn failures(root: &Path) -> Vec<String> {
-        let failed = check(root).into_iter().filter(|finding| !finding.is_well);
+        let failed = check(root).into_iter().filter(|finding| !finding.has_passed());
         failed.map(|finding| finding.detail).collect()
     }
 

@@ -36,7 +36,7 @@ impl IsolationLayer {
 
 impl fmt::Display for IsolationLayer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let state = if self.stands { "active" } else { "missing" };
+        let state = if self.is_active() { "active" } else { "missing" };
         write!(f, "{}: {state}: {}", self.name, self.detail)
     }
 }

@@ -16,6 +16,7 @@ use manyhands_core::peer::{
     ASKED_MAX, CoordinatorLocator, CoordinatorsError, DialTarget, SignedCoordinators,
 };
 use manyhands_core::worker::search_schedule::SearchSchedule;
+use manyhands_net::internal::{DiscoveryTimedOut, LanEndpoint};
 use manyhands_net::link::{self, Channel, Endpoint, Link, LinkError};
 use manyhands_os::advice;
 use manyhands_proto::document::coordinators::{CoordinatorsFileError, read_file, write_file};
@@ -93,8 +94,7 @@ impl Finder {
                 let target = DialTarget { key: Key(*key.as_bytes()), address: address.to_string() };
                 keyed(CoordinatorLocator::new(target))
             }
-            // `Nearby` is a coordinator that is discovered on the local network.
-            Endpoint::Nearby(key) => keyed(CoordinatorLocator::of(Key(*key.as_bytes()))),
+            LanEndpoint(key) => keyed(CoordinatorLocator::of(Key(*key.as_bytes()))),
             plain @ Endpoint::Plain(_) => Route::Plain(plain.clone()),
         };
         Self { route, path, lan: LanSearch::new(lan), announced: Vec::new(), peers }
@@ -116,7 +116,8 @@ impl Finder {
         if result.is_none() {
             result = link::connect_first(locator.dial_targets(), identity).await;
         }
-        let (deadline, mut remaining) = (Instant::now() + LAN_SEARCH_TIMEOUT, ANNOUNCED_MAX);
+        let deadline = Instant::now() + LAN_SEARCH_TIMEOUT;
+        let mut remaining = ANNOUNCED_MAX;
         let keys = locator.keys();
         while !matches!(result, Some(Ok(_)))
             && remaining > 0
@@ -126,7 +127,7 @@ impl Finder {
             remaining -= announced.len();
             result = dial_announced(announced, identity).await.or(result);
         }
-        let result = result.unwrap_or(Err(LinkError::Unannounced)); // not discovered in time
+        let result = result.unwrap_or(Err(DiscoveryTimedOut));
         let Link { channel, place: target, endpoint } = result?;
         // Try this address first next time.
         locator.mark_connected(target.clone());
@@ -265,6 +266,6 @@ mod tests {
             Finder::new(&invite, folder.path().join("record"), false, Peers::default());
         finder.announced = vec![DialTarget { key: key(1), address: address.to_string() }];
         let error = finder.connect(&identity(2)).await.unwrap_err();
-        assert!(matches!(error, LinkError::Unannounced), "{error}");
+        assert!(matches!(error, DiscoveryTimedOut), "{error}");
     }
 }

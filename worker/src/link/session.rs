@@ -5,6 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use manyhands_core::base::time::Span;
 use manyhands_core::worker::retry::Retry;
+use manyhands_net::internal::LanEndpoint;
 use manyhands_net::link::{Channel, Endpoint, LinkError};
 use manyhands_proto::identity::{COPIED_HOST, Identity};
 use manyhands_proto::invite::Token;
@@ -68,8 +69,7 @@ impl Attached {
             Endpoint::Pinned { address, key } if self.welcome.has_swarm => {
                 Some((address.clone(), *key))
             }
-            // `Nearby` is a coordinator that is discovered on the local network.
-            Endpoint::Pinned { .. } | Endpoint::Nearby(_) | Endpoint::Plain(_) => None,
+            Endpoint::Pinned { .. } | LanEndpoint(_) | Endpoint::Plain(_) => None,
         };
         Origin { channel: self.channel.clone(), peer }
     }
@@ -120,7 +120,7 @@ impl SessionError {
     /// Whether retrying cannot help until a person changes something.
     pub(crate) fn is_permanent(&self) -> bool {
         match self {
-            Self::Enrolment(_) if self.pushback().is_some() => false, // has a retry delay
+            Self::Enrolment(_) if self.retry_delay().is_some() => false,
             Self::Link(LinkError::WrongKey { .. } | LinkError::Config(_)) => true,
             Self::Enrolment(status) => matches!(
                 status.code(),
@@ -133,14 +133,14 @@ impl SessionError {
             Self::Link(_)
             | Self::Stream(_)
             | Self::Closed
-            | Self::Silent // timed out
+            | Self::Silent
             | Self::Copied // another machine uses the same key
             | Self::Protocol => false,
         }
     }
 
     /// The retry delay that the coordinator requested, if any. It marks a refusal as temporary.
-    pub(crate) fn pushback(&self) -> Option<Span> {
+    pub(crate) fn retry_delay(&self) -> Option<Span> {
         let (Self::Enrolment(status) | Self::Stream(status)) = self else { return None };
         pushback(status)
     }
@@ -150,7 +150,7 @@ impl SessionError {
         match self {
             Self::Link(LinkError::Config(_)) | Self::Enrolment(_) | Self::Copied => false,
             Self::Link(_) | Self::Closed | Self::Silent | Self::Protocol => true,
-            Self::Stream(_) => self.pushback().is_none() && !self.is_unknown_host(),
+            Self::Stream(_) => self.retry_delay().is_none() && !self.is_unknown_host(),
         }
     }
 

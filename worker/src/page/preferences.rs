@@ -180,12 +180,11 @@ mod tests {
         let path = folder.path().join("settings.toml");
         fs::write(&path, "[peers]\nmode = \"off\"\n").unwrap();
         let preferences = preferences(path);
-        let until_then = |name: &str| {
+        let running_value = |name: &str| {
             let fields = preferences.view().unwrap().fields;
-            // `until_then` is the value in effect until the restart.
-            fields.into_iter().find(|field| field.name == name).unwrap().until_then
+            fields.into_iter().find(|field| field.name == name).unwrap().running_value
         };
-        assert_eq!(until_then("peers.mode"), None, "nothing was changed");
+        assert_eq!(running_value("peers.mode"), None, "nothing was changed");
         // This test's worker runs with the defaults, as if its command line overrode the file.
         for (name, new, running) in [
             ("peers.mode", "full", "lan"),
@@ -194,12 +193,12 @@ mod tests {
             ("slots", "3", &crate::probe::cores().to_string()),
         ] {
             preferences.change(&changes(name, new)).await.unwrap();
-            assert_eq!(until_then(name).as_deref(), Some(running), "{name}");
+            assert_eq!(running_value(name).as_deref(), Some(running), "{name}");
         }
         preferences.change(&changes("peers.upload_max", "")).await.unwrap();
-        assert_eq!(until_then("peers.upload_max"), None, "the change was reverted");
+        assert_eq!(running_value("peers.upload_max"), None, "the change was reverted");
         preferences.change(&changes("limits.idle.cpu", "40")).await.unwrap();
-        assert_eq!(until_then("limits.idle.cpu"), None, "limits apply immediately");
+        assert_eq!(running_value("limits.idle.cpu"), None, "limits apply immediately");
     }
 
     #[tokio::test]

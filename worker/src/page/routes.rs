@@ -24,6 +24,7 @@ use super::guard::{self, Guard};
 use super::preferences::{CHANGES_MAX, Preferences, PreferencesError};
 use crate::config::form::FormError;
 use crate::control::{AgentHandle, AgentRequest, Request};
+use crate::internal::CommandRequest;
 
 /// Limits on a request body's size and on the time to receive it.
 const BODY_BYTES_MAX: usize = 64 << 10;
@@ -144,8 +145,8 @@ async fn live(State(state): State<PageState>) -> Response {
 
 /// Executes the command in the body: `pause`, `resume`, `snooze MS`, `finish` or `remote on|off`.
 async fn command(State(state): State<PageState>, body: Body) -> Result<String, Response> {
-    // Accept only the owner's commands (`Wish`), and the consent to remote control.
-    let Ok(request @ (Request::Wish(_) | Request::Remote(_))) = read_body(body).await?.parse()
+    // Accept only the owner's commands, and the consent to remote control.
+    let Ok(request @ (CommandRequest(_) | Request::Remote(_))) = read_body(body).await?.parse()
     else {
         let message = "unknown command: use pause, resume, snooze MILLISECONDS or finish";
         return Err(error_response(StatusCode::UNPROCESSABLE_ENTITY, message));

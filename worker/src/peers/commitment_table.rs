@@ -52,7 +52,7 @@ impl CommitmentTable {
 
     pub(super) fn add_from_peer(&mut self, manifest: &Digest, commitments: &[Commitment]) {
         if let Some(job) = self.0.get_mut(manifest) {
-            commitments.iter().for_each(|commitment| _ = job.done.hear(commitment)); // records it
+            commitments.iter().for_each(|commitment| _ = job.done.hear(commitment));
         }
     }
 }

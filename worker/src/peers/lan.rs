@@ -41,7 +41,7 @@ async fn search(shared: &PeerState) -> Result<(), LanError> {
 fn add_peer(shared: &PeerState, peer: &LanHost) {
     let addresses =
         peer.addresses.iter().filter_map(|it| PeerAddress::new(it.ip(), it.port()).ok());
-    let local = addresses.filter(|address| address.reach() < Reach::World).min();
+    let local = addresses.filter(|address| address.reach() < Reach::PUBLIC).min();
     let Some(address) = local else { return };
     if let Err(reason) = shared.table().insert_announcement(key(&peer.key), address, clock::now()) {
         tracing::debug!(key = %peer.key, %reason, "ignoring a worker on the local network");

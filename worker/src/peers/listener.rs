@@ -52,7 +52,8 @@ pub(super) async fn serve(shared: Arc<PeerState>, listener: TcpListener, cache: 
     let peers = PeerListener { shared, cache, open_lock: Mutex::new(()) };
     let service = PeersServer::new(peers).max_decoding_message_size(MESSAGE_BYTES_MAX);
     let routes = Routes::new(service).add_service(lookup).add_service(commitments);
-    let (services, never_cancelled) = (Services::new(routes.prepare()), CancellationToken::new());
+    let services = Services::new(routes.prepare());
+    let never_cancelled = CancellationToken::new();
     if let Err(error) = link::serve(incoming, services, Some(STREAMS_MAX), never_cancelled).await {
         tracing::warn!(%error, "stopped accepting connections from other workers");
     }
@@ -89,7 +90,7 @@ impl Peers for PeerListener {
         request: Request<Streaming<PeerMessage>>,
     ) -> Result<Response<ExchangeStream>, Status> {
         let opening = IncomingStream::read(request).await?;
-        let is_outside = opening.reach() == Reach::World;
+        let is_outside = opening.reach() == Reach::PUBLIC;
         if is_outside && self.shared.sharing.mode != Mode::Full {
             // Refuse before doing any disk I/O for the caller.
             let refusal = "this worker shares only with its local network";

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use manyhands_core::base::key::Key;
 use manyhands_core::peer::{Coordinators, Reach, SignedCoordinators, Table};
+use manyhands_net::internal::LanEndpoint;
 use manyhands_net::link::Endpoint;
 use manyhands_proto::identity::{Identity, PublicKey};
 use manyhands_proto::invite::Invite;
@@ -134,7 +135,7 @@ fn apply_record(table: &mut Table, record: SignedCoordinators) {
 fn default_listen(coordinator: &Endpoint) -> SocketAddr {
     let ip = match coordinator {
         Endpoint::Pinned { address, .. } => address.host().parse::<IpAddr>().ok(),
-        Endpoint::Nearby(_) | Endpoint::Plain(_) => None,
+        LanEndpoint(_) | Endpoint::Plain(_) => None,
     };
     match ip.filter(IpAddr::is_loopback) {
         Some(ip) => (ip, 0).into(),
@@ -155,7 +156,7 @@ impl PeerState {
 
     /// The widest scope in which this worker talks to peers.
     pub(super) fn max_reach(&self) -> Reach {
-        if self.sharing.mode == Mode::Full { Reach::World } else { Reach::Site }
+        if self.sharing.mode == Mode::Full { Reach::PUBLIC } else { Reach::PRIVATE }
     }
 
     pub(super) fn commitments(&self) -> MutexGuard<'_, CommitmentTable> {
@@ -198,7 +199,8 @@ impl Peers {
         let folder = tempfile::tempdir().unwrap();
         let address_book = folder.path().join("peers");
         if let Some((peer, address)) = peer {
-            let (key, linked_at) = (identity(peer).public_key(), clock::now().0 - 1);
+            let key = identity(peer).public_key();
+            let linked_at = clock::now().0 - 1;
             std::fs::write(&address_book, format!("{key} {address} {linked_at} -\n")).unwrap();
         }
         let upload_limit = manyhands_core::swarm::UploadLimit::HalfOfMeasured;

@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use manyhands_core::internal::FromAnnouncement;
 use manyhands_core::peer::table::{PeerInfo, Provenance};
 use manyhands_core::peer::{Reach, Source};
 use manyhands_core::swarm::Role;
@@ -104,8 +105,8 @@ impl Peers {
     /// Returns the peer traffic since the last call.
     pub(crate) fn take_traffic(&self) -> Exchanged {
         let flow = self.swarm().map(Swarm::take_flow).unwrap_or_default();
-        // Bytes sent to peers (`given`) and received from them (`taken`).
-        Exchanged { given_bytes: flow.given_bytes, taken_bytes: flow.taken_bytes }
+        // Bytes sent to peers and received from them.
+        Exchanged { given_bytes: flow.sent_bytes(), taken_bytes: flow.received_bytes() }
     }
 
     /// The sharing section of a snapshot. `no_network` is the reason why transfers are paused.
@@ -181,7 +182,7 @@ fn peer_view(key: &PublicKey, entry: Option<&PeerInfo>, stats: Option<&PeerStats
         sent_bytes: stats.map_or(0, |it| it.sent_bytes),
         received_bytes: stats.map_or(0, |it| it.received_bytes),
         holds: blobs.collect(),
-        is_blamed: stats.is_some_and(|it| it.is_blamed),
+        is_blamed: stats.is_some_and(|it| it.is_banned()),
     }
 }
 
@@ -190,18 +191,17 @@ fn known_from(role: Role, entry: Option<&PeerInfo>) -> &'static str {
         (Role::Origin, _) => "invite",
         (Role::Peer, None) => "called",
         (Role::Peer, Some(Provenance::Remembered)) => "disk",
-        // `Told` names the source of the peer's record or LAN announcement.
-        (Role::Peer, Some(Provenance::Told(Source::Coordinator))) => "coordinator",
-        (Role::Peer, Some(Provenance::Told(Source::Peer(_)))) => "peer",
-        (Role::Peer, Some(Provenance::Told(Source::Lan))) => "lan",
+        (Role::Peer, Some(FromAnnouncement(Source::Coordinator))) => "coordinator",
+        (Role::Peer, Some(FromAnnouncement(Source::Peer(_)))) => "peer",
+        (Role::Peer, Some(FromAnnouncement(Source::Lan))) => "lan",
     }
 }
 
 fn reach_name(reach: Option<Reach>) -> &'static str {
     match reach {
         Some(Reach::Machine) => "machine",
-        Some(Reach::Site) => "site",
-        Some(Reach::World) => "world",
+        Some(Reach::PRIVATE) => "site",
+        Some(Reach::PUBLIC) => "world",
         None => "unknown",
     }
 }

@@ -74,7 +74,6 @@ impl HostIdentity {
         &self,
         lookup: &CoordinatorLookup,
     ) -> Result<v1::KeptReply, RemoteError> {
-        // The `Kept` call exports the data that the coordinator stores about this host.
         self.call(lookup, |mut work| async move { work.kept(v1::KeptRequest {}).await }).await
     }
 
@@ -142,7 +141,6 @@ impl HostIdentity {
         if let Some(invite) = invites.iter().find(matches_enrolment) {
             return Ok(invite.clone());
         }
-        // `Nowhere`: without a key or an invite, the coordinator cannot be located.
         let key: PublicKey = coordinator.parse().map_err(|_no_key| RemoteError::Nowhere)?;
         Ok(Invite::nearby(key, None))
     }

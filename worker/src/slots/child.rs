@@ -1,10 +1,10 @@
-//! The main loop of a slot process: reads the worker's requests (orders) from stdin, runs one
-//! replica at a time, and writes replies (notes) to stdout.
+//! The main loop of a slot process: reads the worker's requests from stdin, runs one
+//! replica at a time, and writes replies to stdout.
 //!
 //! Other slots execute the compiled code that this process caches on disk, so it may write that
 //! cache only before its first guest runs. The worker starts a new process for each new module.
 //!
-//! The guest thread has a large stack. It reads orders, runs guests and writes notes, so a run
+//! The guest thread has a large stack. It reads requests, runs guests and replies, so a run
 //! needs no thread switch. The main thread reads the control channel. The process exits when either
 //! input closes, because that means that the worker has exited.
 
@@ -18,7 +18,7 @@ use std::sync::{Arc, mpsc};
 use std::thread;
 use std::time::Duration;
 
-use manyhands_proto::slot::v1;
+use manyhands_proto::internal::{SlotReplyFrame, SlotRequest, SlotRequestFrame};
 use manyhands_sandbox::{
     CheckpointPlan, Content, Control, GUEST_THREAD_STACK_BYTES, HostError, HostErrorKind, Input,
     Outcome, Output, Program, Requests, RunReport, Sandbox, Unit, run_here,
@@ -51,11 +51,11 @@ pub fn slot_main() -> ExitCode {
 fn serve() -> io::Result<()> {
     system::init()?;
     // These are raw files, because `Stdout` is line-buffered.
-    let system::ChildPipes { orders, notes, mut control_pipe } = system::open_pipes()?;
-    let (mut orders, notes) = (BufReader::new(orders), Arc::new(notes));
-    let confinement = match next_order(&mut orders)? {
-        // An `Order` is a message from the agent.
-        Some(v1::order::Order::Setup(setup)) => {
+    let system::ChildPipes { request_pipe, reply_pipe, mut control_pipe } = system::open_pipes()?;
+    let mut request_pipe = BufReader::new(request_pipe);
+    let reply_pipe = Arc::new(reply_pipe);
+    let confinement = match next_request(&mut request_pipe)? {
+        Some(SlotRequest::Setup(setup)) => {
             if setup.lowest_priority {
                 system::lower_priority()?;
             }
@@ -67,16 +67,17 @@ fn serve() -> io::Result<()> {
     let sandbox = Sandbox::new(Some(&confinement.compiled_folder)).map_err(io::Error::other)?;
     // No guest data has been read yet, and no other thread exists that isolation would miss.
     let layers = isolation::apply(&confinement.initial)?;
-    let ready = handshake::ready_note(std::env::consts::ARCH, &layers);
+    let ready = handshake::ready_reply(std::env::consts::ARCH, &layers);
     let channel = Arc::new(ControlChannel::default());
     let (narrowed_tx, narrowed) = mpsc::channel();
-    let (loaded, cache) = (VecDeque::new(), SlotCache::default());
+    let loaded = VecDeque::new();
+    let cache = SlotCache::default();
     let runs_guests = isolation::CAN_NARROW
         || !confinement.narrowed.writable.contains(&confinement.compiled_folder);
     let narrowed_paths = Some(confinement.narrowed.clone());
     let runner = Runner { sandbox, loaded, cache, narrowed_paths, runs_guests };
     let startup = Startup { ready, narrowed };
-    start_guest_thread(runner, startup, orders, Arc::clone(&channel), notes)?;
+    start_guest_thread(runner, startup, request_pipe, Arc::clone(&channel), reply_pipe)?;
     // An escaped guest controls all threads, so each must give up write access to compiled code.
     // This thread never needs it, and the guest thread gives it up before its first guest.
     isolation::narrow(&confinement.narrowed)?;
@@ -88,8 +89,8 @@ fn serve() -> io::Result<()> {
 
 /// The state that the guest thread needs to finish the handshake.
 struct Startup {
-    /// The first note to send.
-    ready: v1::Note,
+    /// The first reply to send.
+    ready: SlotReplyFrame,
     /// Signals that the main thread has narrowed its isolation.
     narrowed: mpsc::Receiver<()>,
 }
@@ -97,20 +98,20 @@ struct Startup {
 fn start_guest_thread(
     runner: Runner,
     startup: Startup,
-    mut orders: BufReader<File>,
+    mut request_pipe: BufReader<File>,
     channel: Arc<ControlChannel>,
-    notes: Arc<File>,
+    reply_pipe: Arc<File>,
 ) -> io::Result<()> {
     let work = move || {
         let result = catch_unwind(AssertUnwindSafe(|| {
             startup.narrowed.recv().map_err(io::Error::other)?;
-            frame::write(&mut &*notes, &startup.ready)?;
-            run_all(runner, &mut orders, &channel, &notes)
+            frame::write(&mut &*reply_pipe, &startup.ready)?;
+            run_all(runner, &mut request_pipe, &channel, &reply_pipe)
         }));
         if let Ok(Err(error)) = &result {
             drop(writeln!(io::stderr(), "slot: {error}"));
         }
-        // The worker waits for this thread's notes, so the process must not outlive it.
+        // The worker waits for this thread's replies, so the process must not outlive it.
         process::exit(if matches!(result, Ok(Ok(()))) { 0 } else { 101 })
     };
     let guest = thread::Builder::new().name("guest".to_owned());
@@ -119,28 +120,31 @@ fn start_guest_thread(
 
 fn run_all(
     mut runner: Runner,
-    orders: &mut BufReader<File>,
+    request_pipe: &mut BufReader<File>,
     channel: &ControlChannel,
-    notes: &Arc<File>,
+    reply_pipe: &Arc<File>,
 ) -> io::Result<()> {
-    while let Some(order) = next_order(orders)? {
-        let v1::order::Order::Run(run) = order else {
+    while let Some(request) = next_request(request_pipe)? {
+        let SlotRequest::Run(run) = request else {
             return Err(io::Error::other("bug: a program's process was set up twice"));
         };
         let outdated = || io::Error::other("bug: a program's process got an outdated request");
         let requests = channel.requests(run.number).ok_or_else(outdated)?;
         let spec = wire::to_spec(*run).map_err(io::Error::other)?;
-        let report =
-            run_one(&mut runner, spec, requests, notes).unwrap_or_else(RunReport::of_host_error);
-        frame::write(&mut &**notes, &wire::from_report(report))?;
+        let report = run_one(&mut runner, spec, requests, reply_pipe)
+            .unwrap_or_else(RunReport::of_host_error);
+        frame::write(&mut &**reply_pipe, &wire::from_report(report))?;
     }
     Ok(())
 }
 
-/// Waits for the next order. Returns `None` if the worker has closed the pipe.
-fn next_order(orders: &mut BufReader<File>) -> io::Result<Option<v1::order::Order>> {
-    let Some(order) = frame::read::<v1::Order>(orders)? else { return Ok(None) };
-    order.order.map(Some).ok_or_else(|| io::Error::other("bug: the worker sent an unknown request"))
+/// Waits for the next request. Returns `None` if the worker has closed the pipe.
+fn next_request(request_pipe: &mut BufReader<File>) -> io::Result<Option<SlotRequest>> {
+    let Some(request) = frame::read::<SlotRequestFrame>(request_pipe)? else { return Ok(None) };
+    request
+        .order
+        .map(Some)
+        .ok_or_else(|| io::Error::other("bug: the worker sent an unknown request"))
 }
 
 /// The guest thread's state, which persists between runs.
@@ -176,7 +180,7 @@ fn run_one(
     runner: &mut Runner,
     spec: RunSpec,
     requests: Arc<Requests>,
-    notes: &Arc<File>,
+    reply_pipe: &Arc<File>,
 ) -> Result<RunReport, HostError> {
     let engine_error = |error: io::Error| HostError::new(HostErrorKind::Engine, error);
     if let Some(limits) = spec.compile {
@@ -193,7 +197,8 @@ fn run_one(
         system::limit_memory(u64::MAX).map_err(engine_error)?;
     }
     system::limit_cpu_time(Duration::from_millis(spec.limits.cpu_ms)).map_err(engine_error)?;
-    let notes = Arc::clone(notes);
+    let reply_pipe = Arc::clone(reply_pipe);
+    let environment = spec.environment().cloned();
     let mut inputs = runner.cache.read_inputs(&spec.inputs)?;
     inputs.extend(spec.inline_inputs.into_iter().map(|(path, content)| Input::new(&path, content)));
     let stdin = inputs.extract_if(.., |input| input.path() == InputFile::STDIN).next();
@@ -204,7 +209,7 @@ fn run_one(
         inputs,
         seed: spec.seed,
         limits: spec.limits,
-        furniture: spec.furniture, // The guest's environment.
+        furniture: environment,
     };
     let image = spec.image.as_deref();
     if spec.compile.is_some() {
@@ -221,7 +226,7 @@ fn run_one(
         halt: spec.halt,
         on_event: Some(Box::new(move |event| {
             // If the worker has exited, the closed input stops this process.
-            drop(frame::write(&mut &*notes, &wire::from_event(event)));
+            drop(frame::write(&mut &*reply_pipe, &wire::from_event(event)));
         })),
     };
     let mut report = run_here(&program, unit, control);

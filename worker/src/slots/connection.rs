@@ -1,5 +1,4 @@
 //! The worker's connection to one slot process: start-up, handshake, sending and shutdown.
-//! *Orders* are requests to the slot, *notes* are its replies, and a `Wish` is a control command.
 
 use std::io;
 use std::path::PathBuf;
@@ -9,7 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::SinkExt;
 use manyhands_os::advice;
-use manyhands_proto::slot::v1;
+use manyhands_proto::internal::{SlotControl, SlotControlFrame, SlotRequest, SlotRequestFrame};
 use prost::Message;
 use tokio::io::AsyncReadExt;
 use tokio::time::timeout;
@@ -76,9 +75,9 @@ impl SlotError {
 #[derive(Debug)]
 pub(super) struct Connection {
     pub(super) child: process::Child,
-    orders: FramedWrite<process::Orders, LengthDelimitedCodec>,
+    request_pipe: FramedWrite<process::RequestPipe, LengthDelimitedCodec>,
     control_pipe: FramedWrite<process::ControlPipe, LengthDelimitedCodec>,
-    pub(super) notes: FramedRead<process::Notes, LengthDelimitedCodec>,
+    pub(super) reply_pipe: FramedRead<process::ReplyPipe, LengthDelimitedCodec>,
     stderr: process::ErrorPipe,
     pub(super) ready: Ready,
     /// The number of runs sent to this process.
@@ -102,8 +101,8 @@ impl Connection {
 
     async fn start_once(command: &SlotCommand, attempt: &StartAttempt) -> Result<Self, SlotError> {
         let mut connection = Self::spawn(command, attempt).await?;
-        let send_result = connection.send(handshake::setup_order(command)).await;
-        let cause = match timeout(START_TIMEOUT, connection.notes.next()).await {
+        let send_result = connection.send(handshake::setup_request(command)).await;
+        let cause = match timeout(START_TIMEOUT, connection.reply_pipe.next()).await {
             Ok(Some(Ok(bytes))) => match handshake::parse_ready(&bytes) {
                 Ok(ready) => return send_result.map(|()| Self { ready, ..connection }),
                 Err(error) => error.to_string(),
@@ -123,9 +122,9 @@ impl Connection {
         }
         Ok(Self {
             child: spawned.child,
-            orders: FramedWrite::new(spawned.orders, frame::codec()),
+            request_pipe: FramedWrite::new(spawned.request_pipe, frame::codec()),
             control_pipe: FramedWrite::new(spawned.control_pipe, frame::codec()),
-            notes: FramedRead::new(spawned.notes, frame::codec()),
+            reply_pipe: FramedRead::new(spawned.reply_pipe, frame::codec()),
             stderr: spawned.stderr,
             ready: Ready::default(),
             runs: 0,
@@ -137,25 +136,24 @@ impl Connection {
     }
 
     pub(super) async fn send_run(&mut self, spec: &RunSpec) -> Result<(), SlotError> {
-        // A stopped process would not read the order.
+        // A stopped process would not read the request.
         process::resume(&self.child);
         process::limit_run(&self.child, spec);
         self.runs += 1;
-        // An `Order` is a message from the agent to the slot.
-        self.send(v1::order::Order::Run(Box::new(wire::from_spec(spec, self.runs)))).await
+        self.send(SlotRequest::Run(Box::new(wire::from_spec(spec, self.runs)))).await
     }
 
-    async fn send(&mut self, order: v1::order::Order) -> Result<(), SlotError> {
-        let bytes: Bytes = v1::Order { order: Some(order) }.encode_to_vec().into();
+    async fn send(&mut self, request: SlotRequest) -> Result<(), SlotError> {
+        let bytes: Bytes = SlotRequestFrame { order: Some(request) }.encode_to_vec().into();
         if bytes.len() > FRAME_BYTES_MAX {
             return Err(SlotError::TooLong { bytes: bytes.len() });
         }
-        self.orders.send(bytes).await.map_err(SlotError::Pipe)
+        self.request_pipe.send(bytes).await.map_err(SlotError::Pipe)
     }
 
     /// Sends a control command to the latest run.
-    pub(super) async fn send_control(&mut self, command: v1::wish::Wish) -> io::Result<()> {
-        let message = v1::Wish { run: self.runs, wish: Some(command) }; // a run command
+    pub(super) async fn send_control(&mut self, command: SlotControl) -> io::Result<()> {
+        let message = SlotControlFrame { run: self.runs, wish: Some(command) };
         self.control_pipe.send(Bytes::from(message.encode_to_vec())).await
     }
 

@@ -1,4 +1,4 @@
-//! The slot's end of the control channel, which carries checkpoint and drain commands (`v1::Wish`).
+//! The slot's end of the control channel, which carries checkpoint and drain commands.
 //!
 //! Only the main thread reads it. Commands have a separate pipe so that a run can start and end
 //! without waking that thread, which would take longer than starting a guest. A command can
@@ -7,6 +7,7 @@
 use std::io::{self, Read};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use manyhands_proto::internal::{SlotControl, SlotControlFrame};
 use manyhands_proto::slot::v1;
 use manyhands_sandbox::Requests;
 
@@ -35,15 +36,14 @@ impl ControlChannel {
 
     /// Delivers commands until the worker closes the pipe.
     pub(super) fn listen(&self, control_pipe: &mut impl Read) -> io::Result<()> {
-        // `Wish` is the wire form of a run command.
-        while let Some(v1::Wish { run, wish: command }) = frame::read(control_pipe)? {
+        while let Some(SlotControlFrame { run, wish: command }) = frame::read(control_pipe)? {
             let command =
                 command.ok_or_else(|| io::Error::other("bug: unknown command from worker"))?;
             // Ignore commands for a finished run.
             let Some(requests) = self.requests(run) else { continue };
             match command {
-                v1::wish::Wish::CheckpointNow(v1::CheckpointNow {}) => requests.checkpoint(),
-                v1::wish::Wish::Drain(v1::Drain {}) => requests.drain(),
+                SlotControl::CheckpointNow(v1::CheckpointNow {}) => requests.checkpoint(),
+                SlotControl::Drain(v1::Drain {}) => requests.drain(),
             }
         }
         Ok(())
@@ -54,14 +54,14 @@ impl ControlChannel {
 mod tests {
     use super::*;
 
-    fn encode(run: u64, command: v1::wish::Wish) -> Vec<u8> {
+    fn encode(run: u64, command: SlotControl) -> Vec<u8> {
         let mut bytes = Vec::new();
-        frame::write(&mut bytes, &v1::Wish { run, wish: Some(command) }).unwrap();
+        frame::write(&mut bytes, &SlotControlFrame { run, wish: Some(command) }).unwrap();
         bytes
     }
 
     fn drain(run: u64) -> Vec<u8> {
-        encode(run, v1::wish::Wish::Drain(v1::Drain {}))
+        encode(run, SlotControl::Drain(v1::Drain {}))
     }
 
     #[test]
@@ -75,7 +75,7 @@ mod tests {
     fn command_reaches_the_current_run() {
         let channel = ControlChannel::default();
         let requests = channel.requests(1).unwrap();
-        let checkpoint = encode(1, v1::wish::Wish::CheckpointNow(v1::CheckpointNow {}));
+        let checkpoint = encode(1, SlotControl::CheckpointNow(v1::CheckpointNow {}));
         channel.listen(&mut checkpoint.as_slice()).unwrap();
         assert!(requests.take_checkpoint() && !requests.wants_drain());
     }

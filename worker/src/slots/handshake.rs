@@ -1,25 +1,24 @@
 //! The slot handshake: the worker sends the allowed folders, and the slot replies with its
 //! instruction set and the state of its OS-level isolation.
-//!
-//! In the protobuf schema, an `Order` is a request, a `Note` is a reply, and a `Wall` is an
-//! isolation layer, which `stands` if it is active. A command's `room` is its allowed folders.
 
 use std::path::PathBuf;
 
 use bytes::Bytes;
 use manyhands_core::base::limits::NAME_BYTES_MAX;
-use manyhands_proto::convert::slot_note;
+use manyhands_proto::internal::{
+    SlotReply, SlotReplyFrame, SlotRequest, WireIsolationLayer, decode_slot_reply,
+};
 use manyhands_proto::slot::v1;
 
 use crate::isolation::{AllowedPaths, IsolationLayer};
 use crate::os::{decode_path, encode_path};
 use crate::slots::command::{Priority, SlotCommand};
-use crate::slots::wire::{WireError, note};
+use crate::slots::wire::{WireError, reply_frame};
 
 /// The maximum length of an isolation layer's description.
 const DETAIL_BYTES_MAX: usize = 1 << 10;
 
-/// The content of a slot's first note.
+/// The content of a slot's first reply.
 #[derive(Debug, Default)]
 pub(super) struct Ready {
     /// The instruction set that the slot compiles guests to.
@@ -27,13 +26,12 @@ pub(super) struct Ready {
     pub(super) isolation: Vec<IsolationLayer>,
 }
 
-// An `Order` is a message from the agent to a slot, and a `Note` is one from a slot.
-pub(super) fn setup_order(command: &SlotCommand) -> v1::order::Order {
+pub(super) fn setup_request(command: &SlotCommand) -> SlotRequest {
     let bytes = |folders: &[PathBuf]| folders.iter().map(|folder| encode_path(folder)).collect();
-    v1::order::Order::Setup(v1::Setup {
+    SlotRequest::Setup(v1::Setup {
         compiled_folder: encode_path(&command.compiled_folder),
-        readable_folders: bytes(&command.room.readable), // `room`: the allowed paths
-        writable_folders: bytes(&command.room.writable),
+        readable_folders: bytes(&command.allowed_paths().readable),
+        writable_folders: bytes(&command.allowed_paths().writable),
         lowest_priority: command.priority == Priority::Lowest,
     })
 }
@@ -61,28 +59,30 @@ pub(super) fn confinement(setup: &v1::Setup) -> Confinement {
     Confinement { compiled_folder, initial, narrowed }
 }
 
-pub(super) fn ready_note(isa: &str, layers: &[IsolationLayer]) -> v1::Note {
-    let encode = |IsolationLayer { name, stands, detail }| v1::Wall { name, stands, detail };
+pub(super) fn ready_reply(isa: &str, layers: &[IsolationLayer]) -> SlotReplyFrame {
+    let encode =
+        |IsolationLayer { name, stands, detail }| WireIsolationLayer { name, stands, detail };
     let layers = layers.iter().cloned().map(encode).collect();
-    // `walls` is the wire name of the isolation layers.
-    note(v1::note::Note::Ready(v1::Ready { isa: isa.to_owned(), walls: layers }))
+    reply_frame(SlotReply::Ready(v1::Ready { isa: isa.to_owned(), walls: layers }))
 }
 
-/// Parses and validates a slot's first note.
+/// Parses and validates a slot's first reply.
 pub(super) fn parse_ready(bytes: &[u8]) -> Result<Ready, WireError> {
-    let note = slot_note(bytes).map_err(|_source| WireError("cannot decode the first message"))?;
-    let v1::note::Note::Ready(v1::Ready { isa, walls: layers }) = note else {
+    let reply =
+        decode_slot_reply(bytes).map_err(|_source| WireError("cannot decode the first message"))?;
+    let SlotReply::Ready(v1::Ready { isa, walls: layers }) = reply else {
         return Err(WireError("the first message is not the handshake"));
     };
     if isa.is_empty() || isa.len() > NAME_BYTES_MAX {
         return Err(WireError("the name of the CPU architecture is empty or too long"));
     }
-    let is_short = |layer: &v1::Wall| {
+    let is_short = |layer: &WireIsolationLayer| {
         layer.name.len() <= NAME_BYTES_MAX && layer.detail.len() <= DETAIL_BYTES_MAX
     };
     if !layers.iter().all(is_short) {
         return Err(WireError("the description of an isolation layer is too long"));
     }
-    let decode = |v1::Wall { name, stands, detail }| IsolationLayer { name, stands, detail };
+    let decode =
+        |WireIsolationLayer { name, stands, detail }| IsolationLayer { name, stands, detail };
     Ok(Ready { isa, isolation: layers.into_iter().map(decode).collect() })
 }

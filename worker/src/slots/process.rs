@@ -10,7 +10,7 @@ mod windows;
 
 #[cfg(all(unix, not(target_os = "linux")))]
 pub(super) use self::clock::cpu_time;
-pub(super) use self::pipes::{Child, ChildPipes, ControlPipe, ErrorPipe, Notes, Orders};
+pub(super) use self::pipes::{Child, ChildPipes, ControlPipe, ErrorPipe, ReplyPipe, RequestPipe};
 #[cfg(any(windows, target_os = "linux"))]
 pub(super) use self::system::cpu_time;
 pub(super) use self::system::{

@@ -1,12 +1,12 @@
-//! The worker's side of one run in a slot: turns the slot's messages (notes) into events, applies
-//! control commands (`v1::Wish`), and enforces the CPU time limit.
+//! The worker's side of one run in a slot: turns the slot's messages into events, applies
+//! control commands, and enforces the CPU time limit.
 
 use std::io;
 use std::process::ExitStatus;
 use std::time::Duration;
 
 use bytes::BytesMut;
-use manyhands_proto::convert::slot_note;
+use manyhands_proto::internal::{SlotControl, SlotReply, decode_slot_reply};
 use manyhands_proto::slot::v1;
 use manyhands_sandbox::checkpoint::Checkpointed;
 use manyhands_sandbox::{
@@ -140,13 +140,13 @@ pub struct Wakeup(Cause);
 
 #[derive(Debug)]
 enum Cause {
-    Note(Option<io::Result<BytesMut>>),
+    Reply(Option<io::Result<BytesMut>>),
     Command(Option<RunCommand>),
     Tick,
 }
 
 impl<'a> Run<'a> {
-    /// Tracks a run whose order was just sent.
+    /// Tracks a run whose request was just sent.
     pub(super) fn new(connection: &'a mut Option<Connection>, spec: &RunSpec) -> Self {
         let mut ticker = interval(TICK);
         ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -201,7 +201,7 @@ impl<'a> Run<'a> {
         }
         let connection = self.connection.as_mut()?;
         tokio::select! {
-            note = connection.notes.next() => Some(Wakeup(Cause::Note(note))), // a slot message
+            reply = connection.reply_pipe.next() => Some(Wakeup(Cause::Reply(reply))),
             command = self.commands.recv() => Some(Wakeup(Cause::Command(command))),
             _ = self.ticker.tick() => Some(Wakeup(Cause::Tick)),
         }
@@ -211,18 +211,20 @@ impl<'a> Run<'a> {
     /// event of a process that is being killed would be lost.
     pub async fn react(&mut self, Wakeup(cause): Wakeup) -> Option<SlotEvent> {
         match cause {
-            Cause::Note(Some(Ok(bytes))) => self.on_note(&bytes).await,
-            Cause::Note(Some(Err(error))) => Some(self.on_protocol_error(&error.to_string()).await),
-            Cause::Note(None) => Some(self.on_exit().await),
+            Cause::Reply(Some(Ok(bytes))) => self.on_reply(&bytes).await,
+            Cause::Reply(Some(Err(error))) => {
+                Some(self.on_protocol_error(&error.to_string()).await)
+            }
+            Cause::Reply(None) => Some(self.on_exit().await),
             Cause::Command(Some(command)) => self.apply(command).await,
             Cause::Command(None) => None,
             Cause::Tick => self.on_tick().await,
         }
     }
 
-    async fn on_note(&mut self, bytes: &[u8]) -> Option<SlotEvent> {
-        let result = match slot_note(bytes) {
-            Ok(note) => self.handle_note(note).map_err(|error| error.to_string()),
+    async fn on_reply(&mut self, bytes: &[u8]) -> Option<SlotEvent> {
+        let result = match decode_slot_reply(bytes) {
+            Ok(reply) => self.handle_reply(reply).map_err(|error| error.to_string()),
             Err(error) => Err(error.to_string()),
         };
         match result {
@@ -231,24 +233,24 @@ impl<'a> Run<'a> {
         }
     }
 
-    fn handle_note(&mut self, note: v1::note::Note) -> Result<Option<SlotEvent>, WireError> {
-        match note {
-            v1::note::Note::Ready(_) => Err(WireError("the start-up message was sent twice")),
-            v1::note::Note::Started(v1::Started { step }) => {
+    fn handle_reply(&mut self, reply: SlotReply) -> Result<Option<SlotEvent>, WireError> {
+        match reply {
+            SlotReply::Ready(_) => Err(WireError("the start-up message was sent twice")),
+            SlotReply::Started(v1::Started { step }) => {
                 self.on_started(step);
                 Ok(Some(SlotEvent::Started { step }))
             }
-            v1::note::Note::Progress(progress) => {
+            SlotReply::Progress(progress) => {
                 (self.meter.ppm, self.meter.step) = (progress.ppm, progress.step);
                 Ok(None)
             }
-            v1::note::Note::Preview(bytes) => Ok(Preview::parse(bytes).map(SlotEvent::Preview)),
-            v1::note::Note::Checkpointed(message) => {
+            SlotReply::Preview(bytes) => Ok(Preview::parse(bytes).map(SlotEvent::Preview)),
+            SlotReply::Checkpointed(message) => {
                 let checkpoint = wire::to_checkpointed(&message)?;
                 self.folders.check_checkpoint(&checkpoint)?;
                 Ok(Some(SlotEvent::Checkpointed(checkpoint)))
             }
-            v1::note::Note::Ended(message) => {
+            SlotReply::Ended(message) => {
                 let report = wire::to_report(message)?;
                 self.folders.check_outcome(&report.outcome)?;
                 self.is_finished = true;
@@ -302,16 +304,15 @@ impl<'a> Run<'a> {
                 self.kill_process().await;
                 return Some(SlotEvent::Killed);
             }
-            // `Wish` is the wire form of a run command.
-            RunCommand::CheckpointNow => v1::wish::Wish::CheckpointNow(v1::CheckpointNow {}),
+            RunCommand::CheckpointNow => SlotControl::CheckpointNow(v1::CheckpointNow {}),
             RunCommand::Drain => {
                 self.is_paused = false;
                 process::resume(&connection.child);
-                v1::wish::Wish::Drain(v1::Drain {})
+                SlotControl::Drain(v1::Drain {})
             }
         };
         match timeout(CONTROL_TIMEOUT, connection.send_control(message)).await {
-            // If the socket is broken, the note pipe closes too, which reports the cause.
+            // If the socket is broken, the reply pipe closes too, which reports the cause.
             Ok(Ok(()) | Err(_)) => None,
             Err(_elapsed) => {
                 Some(self.on_protocol_error("the program's process stopped responding").await)

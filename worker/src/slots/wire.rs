@@ -1,7 +1,6 @@
 //! Converts between the slot protocol's protobuf messages and the worker's types.
 //!
-//! An escaped guest may control the slot, so its messages are untrusted input. A `Note` is a
-//! message from the slot, and `furniture` is the guest's environment.
+//! An escaped guest may control the slot, so its messages are untrusted input.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -9,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use manyhands_core::job::private::InputKey;
 use manyhands_prepare::backtrace::{FRAMES_MAX, Frame};
+use manyhands_proto::internal::{SlotReply, SlotReplyFrame, WireGuestEnvironment};
 use manyhands_proto::slot::v1;
 use manyhands_sandbox::checkpoint::Checkpointed;
 use manyhands_sandbox::{
@@ -26,12 +26,13 @@ pub(super) struct WireError(pub(super) &'static str);
 
 /// A report with no usage, log or state hash.
 pub(super) fn empty_report(outcome: Outcome) -> RunReport {
-    let (usage, log) = (Usage::default(), String::new());
+    let usage = Usage::default();
+    let log = String::new();
     RunReport { outcome, usage, state_hash: None, log, left: Vec::new() }
 }
 
-pub(super) fn note(note: v1::note::Note) -> v1::Note {
-    v1::Note { note: Some(note) }
+pub(super) fn reply_frame(reply: SlotReply) -> SlotReplyFrame {
+    SlotReplyFrame { note: Some(reply) }
 }
 
 /// An empty path means `None`.
@@ -65,8 +66,8 @@ pub(super) fn from_spec(spec: &RunSpec, number: u64) -> v1::Run {
         spec.limits;
     let inline = spec.inline_inputs.iter().cloned();
     let inline = inline.map(|(guest_path, content)| v1::InlineInput { guest_path, content });
-    // `furniture` holds the guest's environment variables and output patterns.
-    let (halt, environment) = (spec.halt.as_ref(), spec.furniture.clone());
+    let halt = spec.halt.as_ref();
+    let environment = spec.environment().cloned();
     v1::Run {
         inline_inputs: inline.collect(),
         module_path: encode_path(&spec.module_path),
@@ -92,7 +93,7 @@ pub(super) fn from_spec(spec: &RunSpec, number: u64) -> v1::Run {
         halt: halt.map(|halt| v1::Halt { step: halt.step, folder: optional(&halt.folder) }),
         number,
         furniture: environment
-            .map(|GuestEnvironment { env, outputs }| v1::Furniture { env, outputs }),
+            .map(|GuestEnvironment { env, outputs }| WireGuestEnvironment { env, outputs }),
         compile: spec.compile.map(|limits| v1::Compile {
             memory_bytes: limits.memory_bytes,
             threads: limits.threads as u64,
@@ -101,7 +102,8 @@ pub(super) fn from_spec(spec: &RunSpec, number: u64) -> v1::Run {
     }
 }
 
-pub(super) fn to_spec(run: v1::Run) -> Result<RunSpec, WireError> {
+pub(super) fn to_spec(mut run: v1::Run) -> Result<RunSpec, WireError> {
+    let environment = run.take_environment();
     let limits = run.limits.ok_or(WireError("the request has no resource limits"))?;
     let inputs = run.inputs.into_iter().map(|input| {
         Ok(InputFile {
@@ -135,9 +137,8 @@ pub(super) fn to_spec(run: v1::Run) -> Result<RunSpec, WireError> {
         output_folder: decode_path(&run.output_folder),
         wants_state_hash: run.wants_state_hash,
         halt: run.halt.map(|halt| Halt { step: halt.step, folder: optional_path(&halt.folder) }),
-        furniture: run
-            .furniture
-            .map(|v1::Furniture { env, outputs }| GuestEnvironment { env, outputs }),
+        furniture: environment
+            .map(|WireGuestEnvironment { env, outputs }| GuestEnvironment { env, outputs }),
         compile: run.compile.map(|limits| CompileLimits {
             memory_bytes: limits.memory_bytes,
             threads: usize::try_from(limits.threads).unwrap_or(1),
@@ -146,13 +147,13 @@ pub(super) fn to_spec(run: v1::Run) -> Result<RunSpec, WireError> {
     })
 }
 
-pub(super) fn from_event(event: RunEvent) -> v1::Note {
-    note(match event {
-        RunEvent::Started { step } => v1::note::Note::Started(v1::Started { step }),
-        RunEvent::Progress { ppm, step } => v1::note::Note::Progress(v1::Progress { ppm, step }),
-        RunEvent::Preview(preview) => v1::note::Note::Preview(preview.into_bytes()),
+pub(super) fn from_event(event: RunEvent) -> SlotReplyFrame {
+    reply_frame(match event {
+        RunEvent::Started { step } => SlotReply::Started(v1::Started { step }),
+        RunEvent::Progress { ppm, step } => SlotReply::Progress(v1::Progress { ppm, step }),
+        RunEvent::Preview(preview) => SlotReply::Preview(preview.into_bytes()),
         RunEvent::Checkpointed { checkpointed, pause: _ } => {
-            v1::note::Note::Checkpointed(from_checkpointed(&checkpointed))
+            SlotReply::Checkpointed(from_checkpointed(&checkpointed))
         }
     })
 }
@@ -191,7 +192,7 @@ fn to_halted(message: &v1::Halted) -> Result<Halted, WireError> {
     })
 }
 
-pub(super) fn from_report(report: RunReport) -> v1::Note {
+pub(super) fn from_report(report: RunReport) -> SlotReplyFrame {
     use v1::ended::Outcome as O;
     let outcome = match report.outcome {
         Outcome::Success(outputs) => {
@@ -206,7 +207,7 @@ pub(super) fn from_report(report: RunReport) -> v1::Note {
         Outcome::Halted(halted) => O::Halted(from_halted(&halted)),
     };
     let state_hash = report.state_hash.map(|hash| Bytes::copy_from_slice(&hash));
-    note(v1::note::Note::Ended(v1::Ended {
+    reply_frame(SlotReply::Ended(v1::Ended {
         outcome: Some(outcome),
         cpu_ms: report.usage.cpu_ms,
         wall_ms: report.usage.wall_ms,

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{JobId, ReplicaId};
+use manyhands_core::internal::LeaseRemoved;
 use manyhands_core::unit::replica::CheckpointRef;
 use manyhands_core::worker::protocol;
 use manyhands_core::worker::retained::{Retained, UnitKey};
@@ -117,7 +118,7 @@ pub(crate) enum Change {
     /// The replica ended. Its report waits for the coordinator.
     Finished(ReplicaId, v1::Report),
     /// The replica's lease and report are no longer needed.
-    Settled(ReplicaId),
+    LeaseRemoved(ReplicaId),
     /// No lease of the job is held any more.
     JobLeft(u64),
     /// A checkpoint outlives its lease.
@@ -137,7 +138,7 @@ impl From<protocol::Change> for Change {
             Domain::Leased(grant) => Self::Leased(grant.lease.replica, grant.into()),
             Domain::Checkpointed(replica, at) => Self::Checkpointed(replica, at.into()),
             Domain::Finished(report) => Self::Finished(report.replica, report.into()),
-            Domain::Settled(replica) => Self::Settled(replica),
+            LeaseRemoved(replica) => Self::LeaseRemoved(replica),
             Domain::Retained(retained) => Self::Retained(retained),
             Domain::RetainedDropped(unit) => Self::RetainedDropped(unit),
         }
@@ -250,7 +251,7 @@ fn apply(transaction: &Transaction<'_>, change: &Change) -> rusqlite::Result<()>
             execute(transaction, DELETE_LEASE, key(*replica))?;
             (INSERT_REPORT, replica, report.encode_to_vec())
         }
-        Change::Settled(replica) => {
+        Change::LeaseRemoved(replica) => {
             execute(transaction, DELETE_LEASE, key(*replica))?;
             return execute(transaction, DELETE_REPORT, key(*replica));
         }

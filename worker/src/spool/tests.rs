@@ -61,8 +61,8 @@ async fn appended_changes_survive_reopening() {
         Change::Leased(finished, lease(1)),
         Change::Finished(finished, done.clone()),
         Change::Leased(replica(6), lease(1)),
-        Change::Settled(replica(6)), // removes the lease
-        Change::JobLeft(1),          // removes the job
+        Change::LeaseRemoved(replica(6)),
+        Change::JobLeft(1), // removes the job
     ];
     let restored = reopened(&dir, changes).await;
     let stored = StoredLease { replica: REPLICA, lease: lease(9), checkpoint: Some(checkpoint(4)) };
@@ -85,7 +85,7 @@ async fn reports_keep_their_order_until_settled() {
     };
     let restored = reopened(&dir, [9, 2, 5].map(finish)).await;
     assert_eq!(restored.reports, [report(9), report(2), report(5)]);
-    let restored = reopened(&dir, [Change::Settled(replica(2))]).await;
+    let restored = reopened(&dir, [Change::LeaseRemoved(replica(2))]).await;
     assert_eq!(restored.reports, [report(9), report(5)]);
 }
 

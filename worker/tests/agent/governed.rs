@@ -11,6 +11,7 @@ use manyhands_proto::v1::worker_message::Message as In;
 use manyhands_worker::config::{RawConfig, RawLimits, Slots};
 use manyhands_worker::control::snapshot::SlotState;
 use manyhands_worker::control::{self, Request, Snapshot, SnapshotStream, Status};
+use manyhands_worker::internal::CommandRequest;
 use manyhands_worker::slots::Priority;
 use manyhands_worker::{Config, SlotProgram, Stop};
 use tempfile::TempDir;
@@ -58,8 +59,7 @@ impl Machine {
     }
 
     async fn control(&self, command: ControlCommand) -> String {
-        // A `Wish` is a command from the machine's owner.
-        control::call(&self.worker_folder(), Request::Wish(command)).await.unwrap()
+        control::call(&self.worker_folder(), CommandRequest(command)).await.unwrap()
     }
 
     fn worker_folder(&self) -> PathBuf {
@@ -114,8 +114,7 @@ fn state(argument: &Path) -> Option<char> {
 }
 
 fn is_paused_for(reason: Reason) -> impl FnMut(&Status) -> bool {
-    // `governed` is the governor's current decision.
-    move |status| status.governed.slots == 0 && status.governed.reason.as_ref() == Some(&reason)
+    move |status| status.governor().slots == 0 && status.governor().reason.as_ref() == Some(&reason)
 }
 
 fn is_running(status: &Status) -> bool {
@@ -129,7 +128,7 @@ async fn program_is_suspended_while_machine_is_in_use() {
     machine.wait_for_status(is_running).await;
     machine.set_sensors(IN_USE);
     let status = machine.wait_for_status(is_paused_for(Reason::InUse)).await;
-    assert_eq!(status.governed.sentence, "paused: this machine is in use");
+    assert_eq!(status.governor().sentence, "paused: this machine is in use");
     machine.wait_for_process(|state| state == Some('T')).await;
 
     machine.set_sensors(IDLE);
@@ -199,7 +198,7 @@ async fn program_is_checkpointed_before_non_urgent_pause() {
 #[tokio::test]
 async fn pause_survives_restart() {
     let mut machine = Machine::start(IDLE).await;
-    machine.wait_for_status(|status| status.governed.slots == 1).await;
+    machine.wait_for_status(|status| status.governor().slots == 1).await;
     assert_eq!(machine.control(ControlCommand::Pause).await, "paused: you paused the worker\n");
     let Machine { dir, mut coordinator, worker: first, .. } = machine;
     first.stop(Stop::Now).await.unwrap();
@@ -208,7 +207,7 @@ async fn pause_survives_restart() {
     let mut machine = Machine { dir, coordinator, worker, stream };
     machine.wait_for_status(is_paused_for(Reason::Paused)).await;
     assert_eq!(machine.control(ControlCommand::Resume).await, "computing up to 1 unit\n");
-    machine.wait_for_status(|status| status.governed.slots == 1).await;
+    machine.wait_for_status(|status| status.governor().slots == 1).await;
 }
 
 #[tokio::test]
@@ -220,10 +219,10 @@ async fn daily_disk_usage_survives_restart() {
     let worker = worker_with_limits(dir.path(), &coordinator.invite(), limits.clone());
     let stream = coordinator.accept().await;
     let mut machine = Machine { dir, coordinator, worker, stream };
-    machine.wait_for_status(|status| status.governed.slots == 1).await;
+    machine.wait_for_status(|status| status.governor().slots == 1).await;
     machine.lease(HELLO, [0]).await;
     let status = machine.wait_for_status(is_paused_for(Reason::DiskBudget)).await;
-    assert_eq!(status.governed.sentence, "paused: the daily disk write budget is used up");
+    assert_eq!(status.governor().sentence, "paused: the daily disk write budget is used up");
 
     let Machine { dir, mut coordinator, worker: first, .. } = machine;
     first.stop(Stop::Now).await.unwrap();

@@ -251,7 +251,7 @@ pub(crate) fn lease(replica: v1::ReplicaId) -> v1::Lease {
         hard_deadline_at_ms: deadline,
         replay: None,
         input_keys: Vec::new(),
-        raised: None, // no limit overrides
+        raised: None,
     }
 }
 

@@ -1,5 +1,6 @@
 //! Recovery from lost connections and worker restarts, and conflicts over the data folder.
 
+use manyhands_worker::internal::WorkerFolderError;
 use manyhands_worker::{DataFolderError, Stop, WorkerError};
 
 use super::coordinator::Coordinator;
@@ -105,8 +106,7 @@ async fn two_workers_do_not_share_a_folder() {
     let harness = Harness::start().await;
     let second = Worker::start(harness.dir.path(), &harness.coordinator.invite());
     let refused = second.join().await.unwrap_err();
-    // `Home` wraps an error of the data folder.
-    assert!(matches!(refused, WorkerError::Home(DataFolderError::Busy(_))), "{refused}");
+    assert!(matches!(refused, WorkerFolderError(DataFolderError::Busy(_))), "{refused}");
 }
 
 #[tokio::test]

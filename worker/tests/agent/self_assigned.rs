@@ -104,10 +104,11 @@ async fn self_assigned_unit_is_claimed_and_reported_with_its_salt() {
     let batch = stream.reports().await;
     let report = statement::open(&outage.identity().public_key(), batch).remove(0).unwrap();
     assert_eq!(report.replica, JobId(1).unit(chosen.unit).replica(3));
-    let (class, salt) = (report.outcome.class().unwrap(), *report.salt.unwrap());
+    let class = report.outcome.class().unwrap();
+    let salt = *report.salt.unwrap();
     let manifest = Digest(job.leased.manifest[..].try_into().unwrap());
     let commitment = Commitment::new(manifest, chosen.unit, outage.key(), class, &salt);
-    assert_eq!(commitment.sealed.as_bytes(), &chosen.sealed[..]); // hash of result and salt
+    assert_eq!(commitment.result_hash().as_bytes(), &chosen.sealed[..]);
 }
 
 #[tokio::test]

@@ -38,8 +38,7 @@ async fn every_thread_is_isolated() {
 #[tokio::test]
 async fn slot_reports_all_layers_as_active() {
     let (slot, _folder) = start_slot().await;
-    // `stands` means that the layer is active.
-    let layers = slot.isolation().iter().map(|layer| (layer.name.as_str(), layer.stands));
+    let layers = slot.isolation().iter().map(|layer| (layer.name.as_str(), layer.is_active()));
     assert_eq!(
         layers.collect::<Vec<_>>(),
         [("privileges", true), ("limits", true), ("files", true), ("system calls", true)]

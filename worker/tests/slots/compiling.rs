@@ -16,7 +16,8 @@ async fn compiled_code_is_shared_between_slots() {
     let fixture = Fixture::new();
     let spec = fixture.spec(WALK);
     let bytes = fs::metadata(&spec.module_path).unwrap().len();
-    let (path, digest) = (spec.module_path.clone(), spec.module_digest);
+    let path = spec.module_path.clone();
+    let digest = spec.module_digest;
     let compile = RunSpec::compile(path, digest, bytes, AMPLE_LIMITS);
     let report = run(&mut fixture.slot(), &compile).await;
     assert!(matches!(&report.outcome, Outcome::Success(outputs) if outputs.is_empty()));
@@ -51,7 +52,6 @@ const WARM_COUNTER: &str = r#"(module
 #[tokio::test]
 async fn units_start_from_the_warm_up_image() {
     let fixture = Fixture::new();
-    // `furniture` holds the guest's environment variables and output patterns.
     let spec =
         RunSpec { furniture: Some(GuestEnvironment::default()), ..fixture.wat_spec(WARM_COUNTER) };
     let compile = RunSpec { compile: Some(AMPLE_LIMITS), ..spec.clone() };

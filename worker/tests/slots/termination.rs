@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, Stdio};
 use std::thread;
 
+use manyhands_proto::internal::{SlotReply, SlotReplyFrame, SlotRequest, SlotRequestFrame};
 use manyhands_proto::slot::v1;
 use manyhands_test_support::slots::{host_error, outputs};
 use manyhands_worker::sandbox::{AppErrorKind, HostErrorKind, Limit, Outcome};
@@ -193,7 +194,8 @@ async fn program_that_is_not_a_slot_fails_the_handshake() {
     for (program, args) in
         [("/bin/echo", vec!["\0\0\0\x01nonsense".replace('\0', " ")]), ("/bin/false", vec![])]
     {
-        let (program, args) = (program.into(), args.into_iter().map(Into::into).collect());
+        let program = program.into();
+        let args = args.into_iter().map(Into::into).collect();
         let mut slot = Slot::new(SlotCommand { program, args, ..fixture.command() });
         let error = slot.start(&fixture.spec(WALK)).await.unwrap_err();
         assert!(matches!(error, SlotError::NotReady { .. }), "{error}");
@@ -210,18 +212,18 @@ fn idle_slot_exits_when_stdin_closes() {
         .spawn()
         .unwrap();
     drop(child.stdin.take());
-    let mut notes = Vec::new();
-    child.stdout.take().unwrap().read_to_end(&mut notes).unwrap();
+    let mut replies = Vec::new();
+    child.stdout.take().unwrap().read_to_end(&mut replies).unwrap();
     assert!(child.wait().unwrap().success());
-    assert!(notes.is_empty());
+    assert!(replies.is_empty());
 }
 
 /// The guest thread is busy, so the main thread must notice that the control socket has closed.
 #[test]
 fn busy_slot_exits_when_its_inputs_close() {
     let fixture = Fixture::new();
-    let LoopingSlot { mut child, orders, control } = LoopingSlot::start(&fixture);
-    drop((orders, control));
+    let LoopingSlot { mut child, request_pipe, control } = LoopingSlot::start(&fixture);
+    drop((request_pipe, control));
     assert!(child.wait().unwrap().success());
 }
 
@@ -243,7 +245,7 @@ fn stopped_slot_is_killed_with_the_worker() {
 /// A slot process that runs an endless loop, and its inputs.
 struct LoopingSlot {
     child: Child,
-    orders: ChildStdin,
+    request_pipe: ChildStdin,
     control: UnixStream,
 }
 
@@ -257,7 +259,7 @@ impl LoopingSlot {
             .stderr(OwnedFd::from(slot_end))
             .spawn()
             .unwrap();
-        let mut orders = child.stdin.take().unwrap();
+        let mut request_pipe = child.stdin.take().unwrap();
         let folders = |folders: Vec<PathBuf>| {
             folders.into_iter().map(|path| path.into_os_string().into_vec().into()).collect()
         };
@@ -268,7 +270,7 @@ impl LoopingSlot {
             writable_folders: folders(paths.writable),
             lowest_priority: false,
         };
-        send_order(&mut orders, v1::order::Order::Setup(setup)); // agent to slot
+        send_request(&mut request_pipe, SlotRequest::Setup(setup));
         let run = v1::Run {
             module_path: spec.module_path.into_os_string().into_vec().into(),
             module_digest: spec.module_digest.to_vec().into(),
@@ -281,26 +283,26 @@ impl LoopingSlot {
             number: 1,
             ..v1::Run::default()
         };
-        send_order(&mut orders, v1::order::Order::Run(Box::new(run)));
-        let mut notes = child.stdout.take().unwrap();
-        assert!(matches!(read_note(&mut notes), v1::note::Note::Ready(_))); // slot to agent
-        assert!(matches!(read_note(&mut notes), v1::note::Note::Started(_)));
-        Self { child, orders, control }
+        send_request(&mut request_pipe, SlotRequest::Run(Box::new(run)));
+        let mut reply_pipe = child.stdout.take().unwrap();
+        assert!(matches!(read_reply(&mut reply_pipe), SlotReply::Ready(_)));
+        assert!(matches!(read_reply(&mut reply_pipe), SlotReply::Started(_)));
+        Self { child, request_pipe, control }
     }
 }
 
-fn send_order(pipe: &mut impl Write, order: v1::order::Order) {
-    let bytes = v1::Order { order: Some(order) }.encode_to_vec();
+fn send_request(pipe: &mut impl Write, request: SlotRequest) {
+    let bytes = SlotRequestFrame { order: Some(request) }.encode_to_vec();
     pipe.write_all(&u32::try_from(bytes.len()).unwrap().to_be_bytes()).unwrap();
     pipe.write_all(&bytes).unwrap();
 }
 
-fn read_note(pipe: &mut impl Read) -> v1::note::Note {
+fn read_reply(pipe: &mut impl Read) -> SlotReply {
     let mut length = [0; 4];
     pipe.read_exact(&mut length).unwrap();
     let mut bytes = vec![0; u32::from_be_bytes(length) as usize];
     pipe.read_exact(&mut bytes).unwrap();
-    v1::Note::decode(bytes.as_slice()).unwrap().note.unwrap()
+    SlotReplyFrame::decode(bytes.as_slice()).unwrap().note.unwrap()
 }
 
 #[tokio::test]

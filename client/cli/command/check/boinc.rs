@@ -16,7 +16,7 @@ pub(super) fn client_files(unit: &Unit) -> [(&'static str, Vec<u8>); 2] {
     let own = unit.inputs.iter().find(|input| input.path() == INIT_DATA);
     let own = own.map(|input| String::from_utf8_lossy(input.bytes())).unwrap_or_default();
     let own = own.split_once(ROOT).and_then(|(_, rest)| rest.rsplit_once("</app_init_data>"));
-    let variables = unit.furniture.iter().flat_map(|environment| &environment.env);
+    let variables = unit.environment().into_iter().flat_map(|environment| &environment.env);
     let names = variables.filter_map(|variable| variable.strip_prefix("BOINC_WU_NAME="));
     let names = names.map(|name| format!("<wu_name>{}</wu_name>", quick_xml::escape::escape(name)));
     // The last element of a name counts. The key -1 selects the file as shared memory.

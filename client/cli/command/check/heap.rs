@@ -53,7 +53,7 @@ pub(super) fn dependence(
 fn perturbed(mut unit: Unit, variable: &str, first: &RunReport) -> Unit {
     // The oldest sandbox profile has fixed variables, so such a unit runs with the next one.
     let defaults = || GuestEnvironment { env: environment([]), outputs: Vec::new() };
-    unit.furniture.get_or_insert_with(defaults).env.push(variable.to_owned());
+    unit.environment_mut().get_or_insert_with(defaults).env.push(variable.to_owned());
     unit.limits.cpu_ms = first.usage.cpu_ms.saturating_mul(CPU_FACTOR).max(CPU_MS_MIN);
     unit
 }

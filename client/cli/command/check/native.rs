@@ -95,7 +95,8 @@ impl NativeProgram {
             scratch.add_input(name, &bytes).map_err(scratch_error)?;
         }
         let mut command = self.command(unit, job, &scratch).map_err(scratch_error)?;
-        let (cpu_before, started) = (children_cpu(), Instant::now());
+        let cpu_before = children_cpu();
+        let started = Instant::now();
         let mut process = Process::spawn(&mut command).map_err(|error| {
             Failure::bad_input(format!("cannot start {}: {error}", self.path.display()))
                 .hint("it must be built for this machine, or be a script with a valid `#!` line")
@@ -132,9 +133,7 @@ impl NativeProgram {
         command.args(unit.args.iter().skip(1).map(|argument| map(argument)));
         // The sandbox has one CPU.
         command.env_clear().env("OMP_NUM_THREADS", "1");
-        // `furniture` is the guest environment, which the oldest sandbox profile lacks.
-        let variables =
-            unit.furniture.as_ref().map_or_else(|| environment([]), |it| it.env.clone());
+        let variables = unit.environment().map_or_else(|| environment([]), |it| it.env.clone());
         for (name, value) in variables.iter().filter_map(|variable| variable.split_once('=')) {
             command.env(name, map(value));
         }
@@ -149,13 +148,14 @@ impl NativeProgram {
 
 /// The list of folders in the variable `name`, made valid for any working folder.
 fn absolute_folders(name: &str) -> Option<OsString> {
-    let (current_dir, list) = (env::current_dir().ok()?, env::var_os(name)?);
+    let current_dir = env::current_dir().ok()?;
+    let list = env::var_os(name)?;
     env::join_paths(env::split_paths(&list).map(|folder| current_dir.join(folder))).ok()
 }
 
 /// Whether `code` is 0 or among the numbers in the job's `MANYHANDS_SUCCESS`.
 fn is_success(code: i32, unit: &Unit) -> bool {
-    let variables = unit.furniture.iter().flat_map(|environment| &environment.env);
+    let variables = unit.environment().into_iter().flat_map(|environment| &environment.env);
     let lists = variables.filter_map(|variable| variable.strip_prefix("MANYHANDS_SUCCESS="));
     let mut numbers = lists.flat_map(|list| list.split(|it: char| !it.is_ascii_digit()));
     code == 0 || numbers.any(|number| number.parse() == Ok(code))
@@ -237,7 +237,7 @@ impl Drop for Process {
 
 /// The patterns of a unit's outputs, with their placeholders filled.
 fn patterns<'a>(unit: &'a Unit, job: &'a Manifest) -> &'a [String] {
-    unit.furniture.as_ref().map_or(&job.draft().outputs, |environment| &environment.outputs)
+    unit.environment().map_or(&job.draft().outputs, |environment| &environment.outputs)
 }
 
 fn keeps(unit: &Unit, job: &Manifest, path: &str) -> bool {

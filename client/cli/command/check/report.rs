@@ -141,7 +141,8 @@ pub(super) fn verdict(row: &CheckRow) -> Result<(), Failure> {
     }
     row.findings.verdict()?;
     if !row.not_written.is_empty() {
-        let (missing, written) = (row.not_written.join("`, `"), &row.outputs);
+        let missing = row.not_written.join("`, `");
+        let written = &row.outputs;
         let written = written.iter().map(|output| &output.name).chain(&row.left);
         let written: Vec<&str> = written.map(String::as_str).collect();
         let written = if written.is_empty() { "nothing".to_owned() } else { written.join(", ") };
@@ -156,8 +157,8 @@ pub(super) fn verdict(row: &CheckRow) -> Result<(), Failure> {
     if !row.reproducible {
         return Err(Failure::failed("the two runs differ, so hosts would disagree on the result"));
     }
-    let (cause_hint, has_unordered_call) =
-        (row.findings.cause_hint(), !row.argument_order.is_empty());
+    let cause_hint = row.findings.cause_hint();
+    let has_unordered_call = !row.argument_order.is_empty();
     row.native
         .as_ref()
         .map_or(Ok(()), |it| it.verdict(cause_hint, has_unordered_call, collision_hint))
@@ -197,7 +198,7 @@ pub(super) fn row(
         unit,
         units: job_file.manifest.units_total(),
         kind: draft.app.kind.to_string(),
-        module_bytes: job_file.module.report.given_bytes, // size before preparation
+        module_bytes: job_file.module.report.given_bytes,
         prepared: prepared_row(draft.app.profile, &runs.prepared, &job_file.module.report),
         imports: job_file.module.report.imports.clone(),
         wants: unsupported_calls(module)

@@ -20,7 +20,9 @@ pub(super) fn read(path: &Path, secret: JobSecret, blobs: &Blobs) -> Result<Uplo
     let file = WorkflowFile::read_uploaded(path).map_err(|error| error.to_string())?;
     let workflow = file.describe(secret, &FileCache::new(None), &BTreeMap::new());
     let Workflow { name, stages: described } = workflow.map_err(|error| error.to_string())?;
-    let (mut stages, mut warnings, mut without_browsers) = (Vec::new(), Vec::new(), Vec::new());
+    let mut stages = Vec::new();
+    let mut warnings = Vec::new();
+    let mut without_browsers = Vec::new();
     for (Stage { job, temporary, .. }, optional) in
         described.into_iter().zip(file.optional_outputs())
     {
@@ -28,7 +30,7 @@ pub(super) fn read(path: &Path, secret: JobSecret, blobs: &Blobs) -> Result<Uplo
             store_blob(blobs, blob).map_err(|error| error.to_string())?;
         }
         without_browsers.extend((!job.manifest.allows_browsers()).then_some(job.digest));
-        warnings.extend(job.doubts); // likely mistakes in the job file
+        warnings.extend_from_slice(job.warnings());
         stages.push(UploadedStage {
             manifest: job.digest,
             secret: job.secret,
@@ -51,7 +53,8 @@ fn store_blob(blobs: &Blobs, blob: &LocalBlob) -> Result<(), Box<dyn Error>> {
     match &blob.content {
         Content::Memory(bytes) => incoming.write(bytes)?,
         Content::File(path, key) => {
-            let (mut file, mut cipher) = (File::open(path)?, key.as_ref().map(Cipher::new));
+            let mut file = File::open(path)?;
+            let mut cipher = key.as_ref().map(Cipher::new);
             let mut buffer = vec![0; BUFFER_BYTES];
             while let read @ 1.. = file.read(&mut buffer)? {
                 cipher.iter_mut().for_each(|cipher| cipher.apply(&mut buffer[..read]));

@@ -12,6 +12,7 @@ use manyhands_console::secret::secret_parser;
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::Span;
 use manyhands_core::peer::{CoordinatorAt, CoordinatorRecord, Coordinators, SignedCoordinators};
+use manyhands_net::internal::LanEndpoint;
 use manyhands_net::link::Endpoint;
 use manyhands_os::advice;
 use manyhands_proto::document::coordinators::{CoordinatorsFileError, read_file, write_file};
@@ -113,7 +114,7 @@ fn coordinators(invites: &[Invite]) -> Result<Vec<CoordinatorAt>, Failure> {
                 return Err(Failure::bad_input(message));
             }
             // A coordinator that is discovered on the local network.
-            Endpoint::Nearby(_) => {
+            LanEndpoint(_) => {
                 let message = "`lan#KEY` has no address; use manyhands://HOST:PORT/#KEY";
                 return Err(Failure::bad_input(message));
             }

@@ -47,9 +47,11 @@ pub(crate) struct Submitted {
 
 impl Submitted {
     pub(super) fn new(job_file: &JobFile, reply: &v1::SubmitReply, uploaded: Uploaded) -> Self {
-        let (draft, manifest) = (job_file.manifest.draft(), &job_file.manifest);
+        let draft = job_file.manifest.draft();
+        let manifest = &job_file.manifest;
         let units = if manifest.plan().is_some() { 0 } else { manifest.units_total() };
-        let (confidence, quorum) = (draft.policy.confidence, draft.policy.quorum);
+        let confidence = draft.policy.confidence;
+        let quorum = draft.policy.quorum;
         Self {
             job: reply.job,
             existed: reply.existed,
@@ -102,16 +104,18 @@ pub(crate) async fn submit(
 
 /// Prints what a plain job is.
 pub(super) fn print(context: &Context, submitted: &Submitted) -> Result<(), Failure> {
-    let (Submitted { job, name, .. }, terminal) = (submitted, context.terminal);
-    let (units, verification) = (counted(submitted.units, "unit"), submitted.verification());
+    let Submitted { job, name, .. } = submitted;
+    let terminal = context.terminal;
+    let units = counted(submitted.units, "unit");
+    let verification = submitted.verification();
     if submitted.existed {
         terminal.line(&format!("this job already exists: job {job}, {name}"))?;
     } else {
         terminal.line(&format!("submitted job {job}: {name}, {units}, {verification}"))?;
         submitted.plan.iter().try_for_each(|plan| terminal.line(plan))?;
         submitted.print_cost(terminal, "");
-        let (blobs, bytes) =
-            (counted(submitted.uploaded_blobs, "blob"), Size(submitted.uploaded_bytes));
+        let blobs = counted(submitted.uploaded_blobs, "blob");
+        let bytes = Size(submitted.uploaded_bytes);
         terminal.note(&format!("uploaded {blobs}, {bytes}"));
     }
     submitted.reused.map_or(Ok(()), |reused| terminal.line(&format!("reused {reused} of {units}")))
@@ -122,12 +126,13 @@ pub(super) fn print(context: &Context, submitted: &Submitted) -> Result<(), Fail
 fn plan(confidence: &Confidence, units: u32) -> String {
     let plan = Plan::new(confidence);
     let Plan { probation, audits, lead, .. } = plan;
-    let hosts_min = plan.founders();
+    let hosts_min = plan.trusted_parties_min();
     let replicas = |hosts| {
         let replicas = plan.copies_per_hundred_units(units, hosts);
         format!("{}.{:02}", replicas / 100, replicas % 100)
     };
-    let (cost_small, cost_large) = (replicas(hosts_min), replicas(hosts_min * 10));
+    let cost_small = replicas(hosts_min);
+    let cost_large = replicas(hosts_min * 10);
     format!(
         "plan: each host's first {probation} results are verified by other hosts, and {audits} of \
          its later results are audited at the end. If results disagree, the winner needs a lead \

@@ -43,7 +43,7 @@ fn unsupported_module_is_an_error_only_if_checkpoint_is_true() {
 
 #[test]
 fn long_cpu_limit_without_the_key_gets_a_hint() {
-    let hints = |rest| Folder::new().job(rest).unwrap().doubts.concat(); // the job's warnings
+    let hints = |rest| Folder::new().job(rest).unwrap().warnings().concat();
     assert!(hints("limits.cpu = \"10 h\"").contains("`checkpoint = true`"));
     for rest in ["", "limits.cpu = \"1 min\"", "checkpoint = false\nlimits.cpu = \"10 h\""] {
         assert_eq!(hints(rest), "", "{rest}");

@@ -76,7 +76,7 @@ fn column(table: &str) -> Result<(String, String), JobFileError> {
     let job = folder.job("args = ['{n}']\n[[axis]]\ntable = 't.csv'")?;
     let units = (0..job.manifest.units_total()).map(|unit| job.manifest.unit(unit).unwrap());
     let values: Vec<String> = units.map(|unit| unit.args.concat()).collect();
-    Ok((values.join("|"), job.doubts.join("\n"))) // `doubts` are the warnings
+    Ok((values.join("|"), job.warnings().join("\n")))
 }
 
 /// An empty `warning` means that there is none.

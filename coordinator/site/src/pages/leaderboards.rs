@@ -1,6 +1,6 @@
 //! The leaderboards of volunteers, of teams, and of one team's members.
 
-use manyhands_core::account::rank::Rank;
+use manyhands_core::internal::AdminRole;
 use maud::{Markup, html};
 
 use crate::community::totals::{PAGE_SIZE, Period};
@@ -16,7 +16,9 @@ pub(crate) async fn teams(cx: &Context) -> PageResult {
     if !cx.field("team").is_empty() {
         return members(cx, Some(cx.field("team"))).await;
     }
-    let (period, skip, search) = (period(cx), cx.number("from")?.unwrap_or(0), cx.line("name")?);
+    let period = period(cx);
+    let skip = cx.number("from")?.unwrap_or(0);
+    let search = cx.line("name")?;
     let teams = cx.site.community.read(move |db| totals::teams(db, period, &search, skip)).await?;
     let rows = html! {
         @for ((name, members, totals), rank) in teams.iter().zip(u64::from(skip) + 1..) { tr {
@@ -36,8 +38,11 @@ pub(crate) async fn teams(cx: &Context) -> PageResult {
 
 /// Lists all volunteers, or the members of `team`.
 async fn members(cx: &Context, team: Option<&str>) -> PageResult {
-    let (period, skip, search) = (period(cx), cx.number("from")?.unwrap_or(0), cx.line("name")?);
-    let (filter, community) = (team.map(str::to_owned), &cx.site.community);
+    let period = period(cx);
+    let skip = cx.number("from")?.unwrap_or(0);
+    let search = cx.line("name")?;
+    let filter = team.map(str::to_owned);
+    let community = &cx.site.community;
     let leaders =
         community.read(move |db| totals::leaders(db, period, filter.as_deref(), &search, skip));
     let leaders = leaders.await?;
@@ -68,7 +73,7 @@ async fn members(cx: &Context, team: Option<&str>) -> PageResult {
         @if team.is_some() && cx.volunteer().is_some() { form method="post" action="/me" {
             button.main name="team" value=(title) { (cx.t("Join this team")) }
         } }
-        @if team.is_some() && cx.has_rank(Rank::Operate) {
+        @if team.is_some() && cx.has_rank(AdminRole::OPERATOR) {
             @let warning = cx.t("The team's members keep their credit.");
             (confirm_form("dissolve", cx.t("Dissolve the team"), warning, &html! {}))
         }
@@ -78,8 +83,9 @@ async fn members(cx: &Context, team: Option<&str>) -> PageResult {
 
 /// Lets an operator remove a team with an unacceptable name.
 pub(crate) async fn dissolve_team(cx: &Context) -> PageResult {
-    cx.require(cx.has_rank(Rank::Operate))?;
-    let (by, team) = (cx.key()?, cx.line("team")?);
+    cx.require(cx.has_rank(AdminRole::OPERATOR))?;
+    let by = cx.key()?;
+    let team = cx.line("team")?;
     cx.site.community.write(move |db| profiles::dissolve_team(db, &team)).await?;
     tracing::info!(%by, team = cx.field("team"), "an administrator dissolved a team");
     Ok(layout::redirect_after_post("/teams"))

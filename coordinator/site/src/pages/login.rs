@@ -68,10 +68,11 @@ pub(crate) async fn recover(cx: &Context) -> PageResult {
 }
 
 async fn start_session(cx: &Context, user: User) -> PageResult {
-    let (sessions, now) = (&cx.site.sessions, clock::now());
+    let sessions = &cx.site.sessions;
+    let now = clock::now();
     sessions.take(Kind::Session, cx.cookie("session"), now).await?;
     let session = sessions.issue(Kind::Session, user.key, now).await?;
-    let landing_page = match user.account.map(|account| account.rank) {
+    let landing_page = match user.account.map(|account| account.role()) {
         Some(Some(_rank)) => "/operate",
         Some(None) => "/jobs?of=me",
         None => "/me",

@@ -85,7 +85,7 @@ pub(crate) async fn handle_upload(cx: &Context) -> PageResult {
         cx.site.community.apply(JobId(reply.job), public).await?;
     }
     let url = format!("/jobs/{}", reply.job);
-    let warnings = &job.doubts;
+    let warnings = job.warnings();
     if warnings.is_empty() && reply.running.is_empty() && !reply.existed {
         return Ok(layout::redirect_after_post(&url));
     }
@@ -118,8 +118,10 @@ async fn upload(cx: &Context, body: &mut BodyDataStream) -> Result<UploadedJob, 
     let hint =
         cx.t("Cannot identify the job file. Upload only one .toml file, or name it job.toml.");
     let job_file = job_file(&names).ok_or_else(|| Status::invalid_argument(hint))?;
-    let (grid, key) = (Arc::clone(&cx.site.grid), cx.key()?);
-    let (job_file, prefix) = (folder.path().join(job_file), folder.path().display().to_string());
+    let grid = Arc::clone(&cx.site.grid);
+    let key = cx.key()?;
+    let job_file = folder.path().join(job_file);
+    let prefix = folder.path().display().to_string();
     let task = tokio::task::spawn_blocking(move || {
         let job = grid.read_job_file(&job_file, key);
         drop((folder, permit));
@@ -135,9 +137,10 @@ async fn upload(cx: &Context, body: &mut BodyDataStream) -> Result<UploadedJob, 
         cx.format("Files skipped because of unsupported names: {}, such as “{}”.", &[&count, first])
     });
     match task.await.map_err(|panic| Status::internal(panic.to_string()))? {
-        Ok(job) => {
-            Ok(UploadedJob { doubts: job.doubts.iter().map(relative).chain(note).collect(), ..job })
-        }
+        Ok(job) => Ok(UploadedJob {
+            doubts: job.warnings().iter().map(relative).chain(note).collect(),
+            ..job
+        }),
         Err(error) => {
             let messages: Vec<_> = [relative(&error)].into_iter().chain(note).collect();
             Err(Status::invalid_argument(messages.join(". ")))
@@ -160,7 +163,8 @@ async fn receive(
     let pieces = body.timeout(STALL_MAX).map(|piece| piece.map_err(axum::Error::new)?);
     let limits = Constraints::new().size_limit(SizeLimit::new().whole_stream(BYTES_MAX));
     let mut parts = Multipart::with_constraints(pieces, boundary, limits);
-    let (mut names, mut skipped) = (Vec::new(), Vec::new());
+    let mut names = Vec::new();
+    let mut skipped = Vec::new();
     while let Some(mut part) = parts.next_field().await.map_err(malformed)? {
         let Some(full_name) = part.file_name().filter(|name| !name.is_empty()) else { continue };
         // Browsers prefix the files of a selected folder with its name.

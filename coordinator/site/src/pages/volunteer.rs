@@ -4,8 +4,8 @@ pub(crate) mod account;
 pub(crate) mod computers;
 mod record;
 
-use manyhands_core::account::rank::Rank;
 use manyhands_core::base::id::VolunteerId;
+use manyhands_core::internal::AdminRole;
 use maud::html;
 
 use self::record::Record;
@@ -20,7 +20,7 @@ pub(crate) async fn public_page(cx: &Context) -> PageResult {
     let content = html! {
         h1 { bdi { (name) } }
         (record.render(cx))
-        @if cx.has_rank(Rank::Operate) {
+        @if cx.has_rank(AdminRole::OPERATOR) {
             @let warning = cx.t("The volunteer will be anonymous again.");
             (confirm_form("unname", cx.t("Remove the name"), warning, &html! {}))
         }
@@ -36,8 +36,9 @@ async fn owner(cx: &Context) -> Result<VolunteerId, tonic::Status> {
 
 /// Lets an operator remove an unacceptable name.
 pub(crate) async fn remove_name(cx: &Context) -> PageResult {
-    cx.require(cx.has_rank(Rank::Operate))?;
-    let (by, id) = (cx.key()?, owner(cx).await?);
+    cx.require(cx.has_rank(AdminRole::OPERATOR))?;
+    let by = cx.key()?;
+    let id = owner(cx).await?;
     let removal = cx.site.community.write(move |db| {
         profiles::set(db, id, &Profile { name: String::new(), ..profiles::get(db, id)? })
     });
@@ -48,9 +49,10 @@ pub(crate) async fn remove_name(cx: &Context) -> PageResult {
 
 pub(crate) async fn my_page(cx: &Context) -> PageResult {
     let id = cx.require_volunteer()?;
-    let (record, computers) = (Record::read(cx, id).await?, computers::list(cx, id).await?);
-    let (Profile { name, team }, has_recovery) =
-        (&record.profile, account::has_recovery(cx).await?);
+    let record = Record::read(cx, id).await?;
+    let computers = computers::list(cx, id).await?;
+    let Profile { name, team } = &record.profile;
+    let has_recovery = account::has_recovery(cx).await?;
     let chosen = name.clone();
     let is_shared =
         cx.site.community.read(move |db| profiles::is_name_shared(db, id, &chosen)).await?;
@@ -99,7 +101,9 @@ pub(crate) async fn my_page(cx: &Context) -> PageResult {
 /// Sets the volunteer's team, and also their name if the action is `both`.
 pub(crate) async fn update_profile(cx: &Context) -> PageResult {
     let id = cx.require_volunteer()?;
-    let (name, team, sets_name) = (cx.line("name")?, cx.line("team")?, cx.field("act") == "both");
+    let name = cx.line("name")?;
+    let team = cx.line("team")?;
+    let sets_name = cx.field("act") == "both";
     let update = cx.site.community.write(move |db| {
         let name = if sets_name { name } else { profiles::get(db, id)?.name };
         profiles::set(db, id, &Profile { name, team: profiles::existing_team(db, team, id)? })
@@ -111,7 +115,9 @@ pub(crate) async fn update_profile(cx: &Context) -> PageResult {
 /// The certificate shows any name that the volunteer enters. That name is not stored.
 pub(crate) async fn certificate(cx: &Context) -> PageResult {
     let id = cx.require_volunteer()?;
-    let (record, entered, site) = (Record::read(cx, id).await?, cx.line("name")?, &cx.site);
+    let record = Record::read(cx, id).await?;
+    let entered = cx.line("name")?;
+    let site = &cx.site;
     let ledger_id = cx.format("volunteer {} in the project's credit record", &[&id.0.to_string()]);
     let name = if entered.is_empty() { &record.profile.name } else { &entered };
     let content = html! {

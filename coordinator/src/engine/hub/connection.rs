@@ -4,9 +4,10 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
-use manyhands_core::api::offers::{Miss, Offer, OfferQueue, Waiter};
+use manyhands_core::api::offers::{Offer, OfferQueue, Waiter};
 use manyhands_core::base::id::{HostId, ReplicaId};
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::UnmetRequest;
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 
@@ -78,7 +79,8 @@ pub(crate) struct HostConnection {
 
 impl HostConnections {
     pub(super) fn new(hosts_max: usize) -> Self {
-        let (hosts, queue) = (BTreeMap::new(), OfferQueue::default());
+        let hosts = BTreeMap::new();
+        let queue = OfferQueue::default();
         Self { hosts_max, hosts, queue, next_serial: 0 }
     }
 
@@ -236,7 +238,7 @@ impl HostConnection {
     }
 
     /// Joins the queue for `want` leases. Returns the delay after which to retry without an offer.
-    pub(crate) fn park(&self, want: u32, miss: Miss) -> Option<Span> {
+    pub(crate) fn park(&self, want: u32, miss: UnmetRequest) -> Option<Span> {
         self.with_waiter(|queue, waiter| queue.join(waiter, self.host, want, miss))?
     }
 

@@ -1,14 +1,14 @@
 //! Tests of which stream or watcher each effect wakes.
 
 use manyhands_core::api::effect::Effect;
-use manyhands_core::api::offers::Miss;
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::{PromptEffect, UnmetRequest};
 
 use super::*;
 
 /// A lease request that got nothing.
-fn miss(epoch: u64) -> Miss {
-    Miss { epoch, ..Miss::default() }
+fn miss(epoch: u64) -> UnmetRequest {
+    UnmetRequest { epoch, ..UnmetRequest::default() }
 }
 
 fn announce_work(hub: &Hub, count: u32) {
@@ -130,7 +130,7 @@ fn watcher_sees_only_changes_of_its_job() {
 fn assignment_reaches_only_the_chosen_host() {
     let hub = Hub::new(10);
     let mut connections = [1, 2].map(|host| hub.connect(HostId(host), Vec::new()).unwrap());
-    let assignments = [2, 3, 2].map(|host| Effect::Turn { host: HostId(host) });
+    let assignments = [2, 3, 2].map(|host| PromptEffect { host: HostId(host) });
     hub.publish(assignments.to_vec());
     let count = |connection: &mut HostConnection| {
         std::iter::from_fn(|| connection.assignments.try_recv().ok()).count()

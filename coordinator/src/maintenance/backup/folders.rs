@@ -15,6 +15,7 @@ use super::layout::{LEFTOVERS, STAGING, TOP_LEVEL};
 use super::outcome::{BackupError, file_error};
 use crate::clock;
 use crate::config::Config;
+use crate::internal::{BackupOfOtherGrid, InvalidSource, TargetNotEmpty};
 use crate::storage::folder::{BACKUP_LOCK, BLOBS, DATABASE, KEY, LOCK, RESTORING, is_data_folder};
 use crate::storage::{Location, StorageError};
 
@@ -38,8 +39,7 @@ pub(super) struct Source {
 impl Source {
     pub(super) fn open(config: &Config) -> Result<Self, BackupError> {
         let root = &config.data_dir;
-        // `NotOne`: the source is neither a data folder nor a backup.
-        let invalid_source = |missing| BackupError::NotOne { path: root.to_owned(), missing };
+        let invalid_source = |missing| InvalidSource { path: root.to_owned(), missing };
         if root.join(RESTORING).exists() {
             return Err(invalid_source(DATABASE));
         }
@@ -54,7 +54,8 @@ impl Source {
         if let Some(Err(TryLockError::WouldBlock)) = lock.as_ref().map(File::try_lock_shared) {
             return Err(BackupError::Busy(root.to_owned()));
         }
-        let (mut catalogue, mut is_staged) = (None, false);
+        let mut catalogue = None;
+        let mut is_staged = false;
         if !is_live && root.is_dir() {
             let staged = Catalogue::read(&root.join(STAGING))?;
             is_staged = staged.is_some();
@@ -109,7 +110,8 @@ pub(super) fn check_disjoint(from: &Path, to: &Path) -> Result<(), BackupError> 
         let names = [""].iter().chain(&TOP_LEVEL).chain(&[STAGING]);
         names.map(|name| resolve(&root.join(name)).map_err(file_error(root))).collect()
     };
-    let (sources, targets) = (paths(from)?, paths(to)?);
+    let sources = paths(from)?;
+    let targets = paths(to)?;
     let overlaps = |a: &PathBuf| targets.iter().any(|b| a.starts_with(b) || b.starts_with(a));
     if sources.iter().any(overlaps) {
         return Err(BackupError::Overlap(from.to_owned(), to.to_owned()));
@@ -130,7 +132,7 @@ pub(super) fn lock_for_backup(to: &Path, source: &Source) -> Result<File, Backup
     let is_unfinished = has_only(to, &[&TOP_LEVEL[..], &LEFTOVERS].concat())?;
     let is_from_0_2 = has(KEY) && ((has(DATABASE) && has(BLOBS)) || is_unfinished);
     if has(RESTORING) || !(is_marked || is_from_0_2 || has_only(to, &[])?) {
-        return Err(BackupError::Taken(to.to_owned())); // not empty, and not a backup
+        return Err(TargetNotEmpty(to.to_owned()));
     }
     check_replaceable(to, source)?;
     for shard in disk::entries(&to.join(BLOBS)).map_err(file_error(to))? {
@@ -159,7 +161,7 @@ fn check_replaceable(to: &Path, source: &Source) -> Result<(), BackupError> {
     let listed = catalogue.as_ref().and_then(|catalogue| catalogue.files.get(KEY).copied());
     let target_key = listed.or_else(|| Some(Digest::of(&fs::read(to.join(KEY)).ok()?)));
     if target_key.is_some_and(|target_key| target_key != key) {
-        return Err(BackupError::Other(to.to_owned())); // a backup of another grid
+        return Err(BackupOfOtherGrid(to.to_owned()));
     }
     let made_at_ms = catalogue
         .map_or_else(|| modified_at_ms(&to.join(DATABASE)), |previous| previous.made_at_ms);
@@ -181,12 +183,12 @@ pub(super) fn lock_for_restore(data: &Path) -> Result<File, BackupError> {
         return Err(BackupError::Overlap(outer.to_owned(), data.to_owned()));
     }
     if !is_free()? {
-        return Err(BackupError::Taken(data.to_owned()));
+        return Err(TargetNotEmpty(data.to_owned()));
     }
     let lock = lock(data, LOCK)?;
     // A coordinator may have run in the folder before the lock was taken.
     if !is_free()? {
-        return Err(BackupError::Taken(data.to_owned()));
+        return Err(TargetNotEmpty(data.to_owned()));
     }
     File::create(data.join(RESTORING))
         .and_then(|_| disk::sync_folder(data))

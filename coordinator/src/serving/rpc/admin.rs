@@ -1,23 +1,25 @@
-//! The `Admin` service, for operators. `allot` sets a scientist's quota (`Terms`), `appoint` sets
-//! their role (`Rank`), and `acts` lists the audit log.
+//! The `Admin` service, for operators.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use manyhands_core::account::invite::Invite;
-use manyhands_core::account::rank::Rank;
 use manyhands_core::api::audit_log::describe;
-use manyhands_core::api::command::{Administer, Allot, Appoint, Command, Pardon, Revoke};
+use manyhands_core::api::command::{Administer, Appoint, Command, Pardon, Revoke};
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, VolunteerId};
 use manyhands_core::base::key::Key;
 use manyhands_core::base::limits::JOBS_OPEN_MAX;
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::internal::{
+    AdminRole, AuditLogAnswer, AuditLogQuery, SetQuota, SetQuotaCommand,
+};
 use manyhands_core::query::{Answer, Query};
 use manyhands_core::store::{Store as _, StoreError};
 use manyhands_proto::identity::PublicKey;
+use manyhands_proto::internal::WireQuota;
 use manyhands_proto::{convert, v1};
 use tonic::{Request, Response, Status};
 
@@ -50,7 +52,7 @@ impl Admin {
 #[tonic::async_trait]
 impl v1::admin_server::Admin for Admin {
     async fn invite(&self, request: Request<v1::InviteRequest>) -> RpcResult<v1::InviteReply> {
-        let by = self.0.callers.require(&request, Rank::Operate).await?;
+        let by = self.0.callers.require(&request, AdminRole::OPERATOR).await?;
         let request = request.into_inner();
         let role = convert::role(&request).map_err(status::wire)?;
         let token = clock::fresh_token().map_err(|error| Status::unavailable(error.to_string()))?;
@@ -65,7 +67,7 @@ impl v1::admin_server::Admin for Admin {
     }
 
     async fn hosts(&self, request: Request<v1::HostsRequest>) -> RpcResult<v1::HostsReply> {
-        self.0.callers.require(&request, Rank::Look).await?; // the read-only role
+        self.0.callers.require(&request, AdminRole::VIEWER).await?;
         let v1::HostsRequest { after, limit } = request.into_inner();
         let query = Query::Hosts { after: Some(HostId(after)), limit: page_size(limit) };
         let Answer::Hosts(hosts) = self.0.query(query).await? else {
@@ -85,7 +87,7 @@ impl v1::admin_server::Admin for Admin {
     }
 
     async fn pardon(&self, request: Request<v1::PardonRequest>) -> RpcResult<v1::PardonReply> {
-        let by = self.0.callers.require(&request, Rank::Operate).await?;
+        let by = self.0.callers.require(&request, AdminRole::OPERATOR).await?;
         let v1::PardonRequest { host, reason } = request.into_inner();
         let pardon = Command::Pardon(Pardon { host: HostId(host), reason }); // reinstates the host
         self.apply(by, pardon, Reply::Pardoned).await?;
@@ -96,7 +98,7 @@ impl v1::admin_server::Admin for Admin {
         &self,
         request: Request<v1::EvidenceRequest>,
     ) -> RpcResult<v1::EvidenceReply> {
-        self.0.callers.require(&request, Rank::Look).await?;
+        self.0.callers.require(&request, AdminRole::VIEWER).await?;
         let query = Query::Evidence(HostId(request.into_inner().host));
         match self.0.query(query).await? {
             Answer::Evidence(proof) => Ok(Response::new(convert::evidence(proof.map(|row| *row)))),
@@ -108,7 +110,7 @@ impl v1::admin_server::Admin for Admin {
         &self,
         request: Request<v1::ScientistsRequest>,
     ) -> RpcResult<v1::ScientistsReply> {
-        self.0.callers.require(&request, Rank::Look).await?;
+        self.0.callers.require(&request, AdminRole::VIEWER).await?;
         let v1::ScientistsRequest { after, limit } = request.into_inner();
         let after = (!after.is_empty()).then(|| convert::key("after", &after));
         let after = after.transpose().map_err(status::wire)?;
@@ -119,24 +121,24 @@ impl v1::admin_server::Admin for Admin {
         Ok(Response::new(v1::ScientistsReply { scientists }))
     }
 
-    async fn allot(&self, request: Request<v1::AllotRequest>) -> RpcResult<v1::Terms> {
-        let by = self.0.callers.require(&request, Rank::Operate).await?;
-        let allot = Allot::try_from(request.into_inner()).map_err(status::wire)?;
-        match self.administer(by, Command::Allot(allot)).await? {
-            Reply::Allotted(terms) => Ok(Response::new(terms.into())),
+    async fn allot(&self, request: Request<v1::AllotRequest>) -> RpcResult<WireQuota> {
+        let by = self.0.callers.require(&request, AdminRole::OPERATOR).await?;
+        let allot = SetQuota::try_from(request.into_inner()).map_err(status::wire)?;
+        match self.administer(by, SetQuotaCommand(allot)).await? {
+            Reply::Allotted(quota) => Ok(Response::new(quota.into())),
             _ => Err(unexpected_reply()),
         }
     }
 
     async fn appoint(&self, request: Request<v1::AppointRequest>) -> RpcResult<v1::AppointReply> {
-        let by = self.0.callers.require(&request, Rank::Own).await?; // the owner role
+        let by = self.0.callers.require(&request, AdminRole::OWNER).await?;
         let appoint = Appoint::try_from(request.into_inner()).map_err(status::wire)?;
         self.apply(by, Command::Appoint(appoint), Reply::Appointed).await?;
         Ok(Response::new(v1::AppointReply {}))
     }
 
     async fn invites(&self, request: Request<v1::InvitesRequest>) -> RpcResult<v1::InvitesReply> {
-        self.0.callers.require(&request, Rank::Look).await?;
+        self.0.callers.require(&request, AdminRole::VIEWER).await?;
         let v1::InvitesRequest { after, limit } = request.into_inner();
         let after = (!after.is_empty()).then(|| convert::digest("after", &after));
         let after = after.transpose().map_err(status::wire)?;
@@ -149,11 +151,10 @@ impl v1::admin_server::Admin for Admin {
     async fn revoke(&self, request: Request<v1::RevokeRequest>) -> RpcResult<v1::RevokeReply> {
         let by = self.0.callers.key(&request)?;
         let revoke = Revoke::try_from(request.get_ref().clone()).map_err(status::wire)?;
-        let mut rank = Rank::Operate;
+        let mut rank = AdminRole::OPERATOR;
         if let Revoke::Scientist(key) = revoke {
             let account = self.0.read(move |store| store.account(&key)).await?;
-            // `revoked_by` is the role that is needed to revoke the account.
-            rank = account.map_or(rank, |account| account.revoked_by());
+            rank = account.map_or(rank, |account| account.role_to_revoke());
         }
         self.0.callers.require(&request, rank).await?;
         self.apply(by, Command::Revoke(revoke), Reply::Revoked).await?;
@@ -162,18 +163,21 @@ impl v1::admin_server::Admin for Admin {
     }
 
     async fn pause(&self, request: Request<v1::PauseRequest>) -> RpcResult<v1::PauseReply> {
-        let by = self.0.callers.require(&request, Rank::Operate).await?;
+        let by = self.0.callers.require(&request, AdminRole::OPERATOR).await?;
         let is_paused = request.into_inner().paused;
-        self.apply(by, Command::Pause(is_paused), Reply::Noted).await?; // a plain acknowledgement
+        self.apply(by, Command::Pause(is_paused), Reply::ACK).await?;
         self.0.is_paused.store(is_paused, Ordering::Relaxed);
         Ok(Response::new(v1::PauseReply {}))
     }
 
     async fn acts(&self, request: Request<v1::ActsRequest>) -> RpcResult<v1::ActsReply> {
-        self.0.callers.require(&request, Rank::Look).await?;
+        self.0.callers.require(&request, AdminRole::VIEWER).await?;
         let v1::ActsRequest { before, limit } = request.into_inner();
-        let query = Query::Acts { before: (before > 0).then_some(before), limit: page_size(limit) };
-        let Answer::Acts(acts) = self.0.query(query).await? else { return Err(unexpected_reply()) };
+        let query =
+            AuditLogQuery { before: (before > 0).then_some(before), limit: page_size(limit) };
+        let AuditLogAnswer(acts) = self.0.query(query).await? else {
+            return Err(unexpected_reply());
+        };
         let keys = acts.iter().flat_map(|act| [Some(act.by), act.scientist]).flatten();
         let keys: BTreeSet<Key> = keys.collect();
         let names = self.0.read(move |store| {
@@ -185,7 +189,7 @@ impl v1::admin_server::Admin for Admin {
     }
 
     async fn status(&self, request: Request<v1::StatusRequest>) -> RpcResult<v1::StatusReply> {
-        self.0.callers.require(&request, Rank::Look).await?;
+        self.0.callers.require(&request, AdminRole::VIEWER).await?;
         let open = self.0.read(|store| Ok(store.jobs_open(JOBS_OPEN_MAX)?.len())).await?;
         let leases = self.0.read(|store| leases_by_job(store)).await?;
         let blobs = self.0.blobs.clone();

@@ -16,12 +16,12 @@ use std::sync::Arc;
 
 pub(crate) use expand::expand_stages;
 use futures_util::stream;
-use manyhands_core::account::rank::Rank;
 use manyhands_core::api::command::{Adjust, Admit, Command, ExpiryMark};
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::JobId;
 use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::internal::AdminRole;
 use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_core::query::{Answer, Query, Subject};
 use manyhands_core::store::Store as _;
@@ -48,7 +48,8 @@ impl v1::plans_server::Plans for Jobs {
         &self,
         request: Request<v1::SubmitPlanRequest>,
     ) -> RpcResult<Self::SubmitStream> {
-        let (key, shared) = (self.0.callers.member(&request).await?, Arc::clone(&self.0));
+        let key = self.0.callers.member(&request).await?;
+        let shared = Arc::clone(&self.0);
         let reply =
             async move { Box::pin(plan::submit_signed(&shared, key, request.into_inner())).await };
         Ok(Response::new(Box::pin(stream::once(reply))))
@@ -114,7 +115,8 @@ impl v1::jobs_server::Jobs for Jobs {
             request.into_inner();
         let too_high = |_| Status::invalid_argument("priority: must be between 0 and 255");
         let priority = priority.map(u8::try_from).transpose().map_err(too_high)?;
-        let (id, deadline_ms) = (JobId(id), deadline_ms.map(Span));
+        let id = JobId(id);
+        let deadline_ms = deadline_ms.map(Span);
         let adjust = Adjust { job: id, by: engine_key(key), is_held, priority, deadline_ms };
         workflow::adjust(&self.0, key, adjust).await?;
         view::message(&self.0, self.0.job(id).await?).await.map(Response::new)
@@ -127,7 +129,8 @@ impl v1::jobs_server::Jobs for Jobs {
         let query = Query::Jobs { submitter: None, before, limit: page_size(limit) };
         let Answer::Jobs(rows) = self.0.query(query).await? else { return Err(unexpected_reply()) };
         let leased = self.0.read(|store| leases_by_job(store)).await?;
-        let (mut jobs, deadline) = (Vec::with_capacity(rows.len()), view::forecast_deadline());
+        let mut jobs = Vec::with_capacity(rows.len());
+        let deadline = view::forecast_deadline();
         for job in rows {
             let disputes = view::disputes(&self.0, &job).await?;
             jobs.push(v1::Job { disputes, ..view::listed(&self.0, job, &leased, deadline).await? });
@@ -163,8 +166,7 @@ impl v1::jobs_server::Jobs for Jobs {
         let v1::OutputsRequest { job: id, from } = request.into_inner();
         let job = workflow::last_stage(&self.0, JobId(id)).await?;
         let is_submitter = job.submitter == engine_key(key);
-        // `Rank::Own` is the grid's owner role, which may read all results.
-        if !is_submitter && self.0.callers.rank(key).await? < Some(Rank::Own) {
+        if !is_submitter && self.0.callers.admin_role(key).await? < Some(AdminRole::OWNER) {
             return Err(Status::permission_denied("only a job's submitter may fetch its outputs"));
         }
         Ok(Response::new(Box::pin(outputs::stream(Arc::clone(&self.0), job, from))))
@@ -194,8 +196,8 @@ impl v1::jobs_server::Jobs for Jobs {
     async fn retry(&self, request: Request<v1::RetryRequest>) -> RpcResult<v1::RetryReply> {
         let key = self.0.callers.key(&request)?;
         let request = request.into_inner();
-        let (id, raised) =
-            (JobId(request.job), RaisedLimits::from(request.raised.unwrap_or_default()));
+        let id = JobId(request.job);
+        let raised = RaisedLimits::from(request.raised.unwrap_or_default());
         let units = workflow::retry(&self.0, key, id, request.is_stage_only, raised).await?;
         Ok(Response::new(v1::RetryReply { units, raised: request.raised }))
     }

@@ -4,10 +4,10 @@ use crate::codec::unsigned;
 use manyhands_core::account::Account;
 use manyhands_core::account::invite::{Invite, Role};
 use manyhands_core::account::quota::Quota;
-use manyhands_core::account::rank::Rank;
 use manyhands_core::base::id::VolunteerId;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::host::volunteer::Volunteer;
+use manyhands_core::internal::AdminRole;
 use manyhands_core::store::StoreError;
 use prost::Message;
 
@@ -27,7 +27,7 @@ pub(crate) struct InviteBody {
     expires_at: u64,
 }
 
-/// An `Account` without its key. The `terms` field of an account is its quota.
+/// An `Account` without its key.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct AccountBody {
     #[prost(string, tag = "1")]
@@ -71,7 +71,7 @@ pub(crate) fn invited_volunteer(invite: &Invite) -> Option<&str> {
 
 impl From<&Account> for AccountBody {
     fn from(account: &Account) -> Self {
-        let Quota { share, jobs_max, units_max, stored_bytes_max } = account.terms;
+        let Quota { share, jobs_max, units_max, stored_bytes_max } = account.quota();
         Self {
             name: account.name.clone(),
             admitted_at: account.admitted_at.0,
@@ -79,10 +79,10 @@ impl From<&Account> for AccountBody {
             jobs_max,
             units_max,
             stored_bytes_max,
-            rank: account.rank.map(|rank| match rank {
-                Rank::Look => 1, // read-only
-                Rank::Operate => 2,
-                Rank::Own => 3, // owner
+            rank: account.role().map(|rank| match rank {
+                AdminRole::VIEWER => 1,
+                AdminRole::OPERATOR => 2,
+                AdminRole::OWNER => 3,
             }),
             revoked_at: account.revoked_at.map(|at| at.0),
         }
@@ -132,11 +132,11 @@ pub(crate) fn volunteer(columns: VolunteerColumns) -> Result<Volunteer, StoreErr
     })
 }
 
-fn rank(number: u32) -> Result<Rank, StoreError> {
+fn rank(number: u32) -> Result<AdminRole, StoreError> {
     match number {
-        1 => Ok(Rank::Look),
-        2 => Ok(Rank::Operate),
-        3 => Ok(Rank::Own),
+        1 => Ok(AdminRole::VIEWER),
+        2 => Ok(AdminRole::OPERATOR),
+        3 => Ok(AdminRole::OWNER),
         _ => Err(corrupt("rank", number)),
     }
 }

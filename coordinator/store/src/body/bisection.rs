@@ -1,5 +1,5 @@
 //! The stored state of a dispute's bisection. A `Moment` is a run's state after some step, and a
-//! `Class` identifies a result. `said` holds the parties' responses, and `told` a reported state.
+//! `Class` identifies a result.
 
 use manyhands_core::base::digest::Digest;
 use manyhands_core::store::StoreError;
@@ -66,7 +66,7 @@ enum PhaseBody {
 
 impl From<&Bisection> for BisectionBody {
     fn from(bisection: &Bisection) -> Self {
-        let responses = bisection.said.iter();
+        let responses = bisection.responses().into_iter();
         Self {
             claims: bisection.claims.iter().map(ClaimBody::from).collect(),
             agreed_at: bisection.agreed_at,
@@ -97,8 +97,9 @@ impl TryFrom<BisectionBody> for Bisection {
 
 impl From<&Claim> for ClaimBody {
     fn from(claim: &Claim) -> Self {
-        let state =
-            claim.told.map(|(calls, Digest(state))| StateBody { calls, state: state.into() });
+        let state = claim
+            .reported_state()
+            .map(|(calls, Digest(state))| StateBody { calls, state: state.into() });
         Self { class: claim.class.into(), ended_by: claim.ended_by, state }
     }
 }

@@ -1,11 +1,12 @@
 //! The stored encoding of a unit's disputes. A question asks a host for a run's state after some
-//! step; it is `Called` until the host leases it. `UnderWay` is the active dispute.
+//! step; it is `Called` until the host leases it.
 
 use manyhands_core::base::id::{HostId, UnitId, VolunteerId};
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::internal::ActiveDispute;
 use manyhands_core::store::StoreError;
 use manyhands_core::trust::bisect::Finding;
-use manyhands_core::unit::dispute::{Dispute, Ended, Party, Question, Stage, UnderWay};
+use manyhands_core::unit::dispute::{Dispute, Ended, Party, Question, Stage};
 use manyhands_core::unit::replica::CheckpointRef;
 use prost::{Message, Oneof};
 
@@ -113,8 +114,8 @@ impl From<&Dispute> for DisputeBody {
     }
 }
 
-impl From<&UnderWay> for ActiveBody {
-    fn from(active: &UnderWay) -> Self {
+impl From<&ActiveDispute> for ActiveBody {
+    fn from(active: &ActiveDispute) -> Self {
         Self {
             parties: active.parties.iter().map(PartyBody::from).collect(),
             bisection: (&active.bisection).into(),
@@ -179,8 +180,8 @@ pub(crate) fn dispute(unit: UnitId, body: &[u8]) -> Result<Dispute, StoreError> 
     })
 }
 
-fn decode_active(body: ActiveBody) -> Result<UnderWay, StoreError> {
-    Ok(UnderWay {
+fn decode_active(body: ActiveBody) -> Result<ActiveDispute, StoreError> {
+    Ok(ActiveDispute {
         parties: exactly_two("parties", body.parties.into_iter().map(party))?,
         bisection: body.bisection.try_into()?,
         rounds: narrow("rounds", body.rounds)?,
@@ -228,8 +229,8 @@ fn decode_ended(body: EndedBody) -> Result<Ended, StoreError> {
 
 fn finding_number(finding: Finding) -> u32 {
     match finding {
-        Finding::Stands => 0, // not refuted
-        Finding::Silent => 1, // did not respond in time
+        Finding::NOT_REFUTED => 0,
+        Finding::TIMED_OUT => 1,
         Finding::Contradicted => 2,
         Finding::Refuted => 3,
     }
@@ -237,8 +238,8 @@ fn finding_number(finding: Finding) -> u32 {
 
 fn finding(number: u32) -> Result<Finding, StoreError> {
     match number {
-        0 => Ok(Finding::Stands),
-        1 => Ok(Finding::Silent),
+        0 => Ok(Finding::NOT_REFUTED),
+        1 => Ok(Finding::TIMED_OUT),
         2 => Ok(Finding::Contradicted),
         3 => Ok(Finding::Refuted),
         other => Err(corrupt("finding", other)),

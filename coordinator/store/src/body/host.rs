@@ -1,5 +1,4 @@
-//! The stored encoding of a host and its leases. `Standing` is the host's trust record, whose
-//! `life` is its epoch. `Reopening` is the progress of rechecking the units that it voted on.
+//! The stored encoding of a host and its leases.
 
 use std::sync::Arc;
 
@@ -9,7 +8,8 @@ use manyhands_core::credit::MicroCredits;
 use manyhands_core::host::errors::{Backoff, HostErrors};
 use manyhands_core::host::lease::Lease;
 use manyhands_core::host::linked::LinkedAccount;
-use manyhands_core::host::{Counters, Decided, Host, HostState, Reopening, Standing};
+use manyhands_core::host::{Counters, Decided, Host, HostState, Reopening};
+use manyhands_core::internal::TrustRecord;
 use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::store::StoreError;
 use prost::Message;
@@ -156,7 +156,7 @@ struct LeaseBody {
 impl From<&Host> for HostBody {
     fn from(host: &Host) -> Self {
         let Counters { valid, invalid, error, expired } = host.counters;
-        let Standing { life: epoch, compared, strikes, pardoned } = host.standing;
+        let TrustRecord { life: epoch, compared, strikes, pardoned } = host.trust();
         let (suspended_at, until, unit) = match host.state {
             HostState::Active => (None, None, None),
             HostState::Suspended { suspended_at, until, unit } => (Some(suspended_at), until, unit),
@@ -193,8 +193,9 @@ pub(crate) fn host(columns: Columns) -> Result<Host, StoreError> {
     let (id, public_key, body) = columns;
     let body = HostBody::decode(&*body).map_err(|error| corrupt("host", error))?;
     let counters = counters(&body.counters)?;
-    let (state, reopening) = (state(&body)?, reopening(&body)?);
-    let standing = body.trust.map_or_else(|| legacy_standing(state, counters), Standing::from);
+    let state = state(&body)?;
+    let reopening = reopening(&body)?;
+    let trust = body.trust.map_or_else(|| legacy_trust(state, counters), TrustRecord::from);
     Ok(Host {
         id: HostId(unsigned("host id", id)?),
         key: key(&public_key)?,
@@ -204,7 +205,7 @@ pub(crate) fn host(columns: Columns) -> Result<Host, StoreError> {
         nickname: body.nickname,
         capabilities: Arc::new(body.capabilities.try_into()?),
         state,
-        standing,
+        standing: trust,
         reopening: reopening.map(Box::new),
         counters,
         errors: body.errors.map(|errors| Box::new(errors.into())),
@@ -234,11 +235,11 @@ fn reopening(body: &HostBody) -> Result<Option<Reopening>, StoreError> {
 }
 
 /// Derives the trust record for a row that predates it. All replicas of that time belong to epoch
-/// (`life`) 0, so a suspended host moves to epoch 1.
-fn legacy_standing(state: HostState, counters: Counters) -> Standing {
+/// 0, so a suspended host moves to epoch 1.
+fn legacy_trust(state: HostState, counters: Counters) -> TrustRecord {
     match state {
-        HostState::Active => Standing { strikes: counters.invalid, ..Standing::default() },
-        HostState::Suspended { .. } => Standing { life: 1, ..Standing::default() },
+        HostState::Active => TrustRecord { strikes: counters.invalid, ..TrustRecord::default() },
+        HostState::Suspended { .. } => TrustRecord { life: 1, ..TrustRecord::default() },
     }
 }
 
@@ -302,7 +303,7 @@ impl From<DecisionBody> for Decided {
     }
 }
 
-impl From<TrustBody> for Standing {
+impl From<TrustBody> for TrustRecord {
     fn from(body: TrustBody) -> Self {
         let TrustBody { epoch, compared, strikes, pardoned } = body;
         Self { life: epoch, compared, strikes, pardoned }

@@ -194,8 +194,8 @@ impl From<&Job> for JobBody {
             ended_at: job.ended_at.map(|at| at.0),
             sweep_next,
             order: job.order.0,
-            started_ahead: job.begun_ahead,
-            host_count: job.parts, // hosts with audit counts
+            started_ahead: job.started_ahead(),
+            host_count: job.hosts_with_results(),
             held_at: job.held_at.map(|at| at.0),
             reuse_source: job.reusing.map(|cursor| cursor.source.0),
             reuse_next: job.reusing.map_or(0, |cursor| cursor.next),

@@ -151,11 +151,11 @@ impl From<&Replica> for ReplicaBody {
             resumed_from: replica.resumed_from.as_deref().map(CheckpointBody::from),
             checkpoint: replica.checkpoint.as_deref().map(CheckpointBody::from),
             end: end_body(&replica.state),
-            commitment: replica.sealed.as_deref().map_or_else(Vec::new, |hash| hash.0.to_vec()),
+            commitment: replica.commitment().map_or_else(Vec::new, |hash| hash.0.to_vec()),
             is_paid: Some(replica.is_paid),
-            epoch: replica.life, // the host's trust epoch
+            epoch: replica.epoch(),
             failure: failure_number(replica.failure),
-            is_only_compared: !replica.is_voice, // a "voice" is a vote
+            is_only_compared: !replica.has_vote(),
             is_overtaken: replica.is_overtaken,
             proof: replica.signed.as_deref().map(ProofBody::from),
         }
@@ -340,7 +340,8 @@ impl TryFrom<CheckpointBody> for CheckpointRef {
     type Error = StoreError;
 
     fn try_from(body: CheckpointBody) -> Result<Self, StoreError> {
-        let (blob, state_hash) = (digest(&body.digest)?, digest(&body.state_hash)?);
+        let blob = digest(&body.digest)?;
+        let state_hash = digest(&body.state_hash)?;
         Ok(Self { digest: blob, step: body.step, bytes: body.bytes, state_hash })
     }
 }

@@ -1,11 +1,10 @@
-//! The stored encoding of a unit and its replicas. A unit's `turn` is its audit assignment, and its
-//! `test` is the kind of check that its result gets.
+//! The stored encoding of a unit and its replicas.
 
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::internal::CheckKind;
 use manyhands_core::job::Counts;
 use manyhands_core::store::StoreError;
-use manyhands_core::trust::job_stats::Test;
 use manyhands_core::unit::{AuditAssignment, FailReason, UnitState, WorkUnit};
 use prost::{Message, Oneof};
 
@@ -120,8 +119,8 @@ impl From<&WorkUnit> for UnitBody {
             replicas,
             fail,
             reopened: unit.reopened.into(),
-            draws: unit.turn.map_or(0, |audit| audit.draws),
-            test: test_number(unit.test),
+            draws: unit.audit().map_or(0, |audit| audit.draws),
+            test: test_number(unit.check()),
             first: unit.first.into(),
             reused_from: unit.reused_from.map(unit_key),
             raised: unit.raised.as_deref().map(|raised| (*raised).into()),
@@ -138,11 +137,13 @@ impl From<&FailReason> for FailBody {
             FailReason::Limit { message } => Self::Limit(message.clone()),
             FailReason::Input { message } => Self::Input(message.clone()),
             FailReason::TooManyTries { replicas, message } => {
-                let (replicas, message) = (u32::from(*replicas), message.clone());
+                let replicas = u32::from(*replicas);
+                let message = message.clone();
                 Self::TooManyTries(TooManyTries { replicas, message })
             }
             FailReason::NoAgreement { replicas, answers } => {
-                let (replicas, answers) = (u32::from(*replicas), u32::from(*answers));
+                let replicas = u32::from(*replicas);
+                let answers = u32::from(*answers);
                 Self::NoAgreement(NoAgreement { replicas, answers })
             }
         }
@@ -210,23 +211,23 @@ fn audit(host: Option<i64>, draw_at: i64, draws: u32) -> Result<AuditAssignment,
     Ok(AuditAssignment { host, draw_at: Timestamp(unsigned("draw_at", draw_at)?), draws })
 }
 
-fn test_number(test: Test) -> u32 {
+fn test_number(test: CheckKind) -> u32 {
     match test {
-        Test::None => 0,
-        Test::Second => 1, // recomputation by a second host
-        Test::Audit => 2,
-        Test::Vote => 3,
-        Test::Sample => 4,
+        CheckKind::None => 0,
+        CheckKind::RECHECK => 1,
+        CheckKind::Audit => 2,
+        CheckKind::Vote => 3,
+        CheckKind::Sample => 4,
     }
 }
 
-fn decode_test(number: u32) -> Result<Test, StoreError> {
+fn decode_test(number: u32) -> Result<CheckKind, StoreError> {
     match number {
-        0 => Ok(Test::None),
-        1 => Ok(Test::Second),
-        2 => Ok(Test::Audit),
-        3 => Ok(Test::Vote),
-        4 => Ok(Test::Sample),
+        0 => Ok(CheckKind::None),
+        1 => Ok(CheckKind::RECHECK),
+        2 => Ok(CheckKind::Audit),
+        3 => Ok(CheckKind::Vote),
+        4 => Ok(CheckKind::Sample),
         other => Err(corrupt("test", other)),
     }
 }

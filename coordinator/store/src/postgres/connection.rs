@@ -76,8 +76,7 @@ impl Postgres {
         let result = block_on(within(self.timeout, call(&session)));
         match result.as_ref().err().and_then(Outage::of) {
             None => drop(self.session.replace(Some(session))),
-            // `Silent`: a statement timed out.
-            Some(Outage::Silent) if awaits_standby => {
+            Some(Outage::TIMEOUT) if awaits_standby => {
                 return Err(Outage::NoStandby.error(
                     "PostgreSQL's commits are waiting for a synchronous standby: start it, or \
                      change `synchronous_standby_names`",

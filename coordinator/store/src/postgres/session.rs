@@ -74,5 +74,5 @@ impl fmt::Debug for Session {
 pub(super) async fn within<T>(time: Duration, call: impl Future<Output = Result<T>>) -> Result<T> {
     let timeout_message = || format!("PostgreSQL did not answer within {} s", time.as_secs());
     let result = tokio::time::timeout(time, call).await;
-    result.unwrap_or_else(|_elapsed| Err(Outage::Silent.error(timeout_message())))
+    result.unwrap_or_else(|_elapsed| Err(Outage::TIMEOUT.error(timeout_message())))
 }

@@ -20,6 +20,7 @@ use manyhands_core::base::key::Key;
 use manyhands_core::credit::ledger::{Head, Kind, LedgerRow};
 use manyhands_core::host::Host;
 use manyhands_core::host::lease::Lease;
+use manyhands_core::internal::{AppendAuditLog, PutHostJobStats, RecordVote};
 use manyhands_core::job::Job;
 use manyhands_core::job::workflow::Links;
 use manyhands_core::store::{LastIds, Store as _, Write};
@@ -210,19 +211,19 @@ impl Writer {
                 self.memory.hosts.set_dirty(host.id, *host);
             }
             // A host's audit counts in a job.
-            Write::PutPart(stats) => {
+            PutHostJobStats(stats) => {
                 self.memory.job_stats.set_dirty((stats.job, stats.host), stats)
             }
             Write::IndexResults(entries) => {
                 self.store.connection.push_rows(PUT_RESULTS, entries.iter().map(columns::result));
             }
-            Write::Vouch { host, unit } => self.memory.votes.get_mut().push((host, unit)),
+            RecordVote { host, unit } => self.memory.votes.get_mut().push((host, unit)),
             Write::AppendLedger(row) => {
                 self.memory.head = Head { rows: row.seq, chain: row.chain };
                 match row.entry.kind {
                     Kind::Grant => self.memory.grants.get_mut().push(row),
                     // Totals are clamped at zero, so a revocation must follow the earlier grants.
-                    Kind::TakeBack => self.database()?.write(Write::AppendLedger(row))?,
+                    Kind::REVOCATION => self.database()?.write(Write::AppendLedger(row))?,
                 }
             }
             other => {
@@ -257,7 +258,9 @@ impl Writer {
             Write::PutDispute(dispute) => index.put_dispute(dispute),
             Write::PutVolunteer(it) => last_ids.volunteer = last_ids.volunteer.max(it.id.0),
             // Only the number of an audit log entry ("act") is tracked in memory.
-            Write::KeepAct(log_entry) => last_ids.act = last_ids.act.max(log_entry.number),
+            AppendAuditLog(log_entry) => {
+                last_ids.set_audit_log_entry(last_ids.audit_log_entry().max(log_entry.number));
+            }
             _ => {}
         }
     }
@@ -282,12 +285,13 @@ impl Writer {
 
     /// Queues all changed rows, so that later queries see them, and returns the database.
     fn database(&self) -> Result<&SqlStore<Pipeline>> {
-        let (memory, pipeline) = (&self.memory, &self.store.connection);
+        let memory = &self.memory;
+        let pipeline = &self.store.connection;
         for job in memory.jobs.drain_dirty(|job| Box::new(job.clone())) {
             self.store.write(Write::PutJob(job))?;
         }
         for stats in memory.job_stats.drain_dirty(|stats| *stats) {
-            self.store.write(Write::PutPart(stats))?;
+            self.store.write(PutHostJobStats(stats))?;
         }
         pipeline.push_rows(PUT_UNITS, memory.units.drain_dirty(columns::unit).into_iter());
         pipeline.push_rows(PUT_HOSTS, memory.hosts.drain_dirty(columns::host).into_iter());

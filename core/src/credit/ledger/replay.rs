@@ -25,7 +25,7 @@ impl Account {
     fn apply(&mut self, entry: &Entry) {
         let side = match entry.kind {
             Kind::Grant => &mut self.granted,
-            Kind::TakeBack => &mut self.taken_back,
+            Kind::REVOCATION => &mut self.taken_back,
         };
         *side = side.plus(entry.amount);
     }
@@ -98,7 +98,7 @@ impl Replay {
         self.check(entry)?;
         match entry.kind {
             Kind::Grant => self.grants.insert(entry.replica, (entry.host, entry.amount)),
-            Kind::TakeBack => self.grants.remove(&entry.replica),
+            Kind::REVOCATION => self.grants.remove(&entry.replica),
         };
         let empty = (entry.volunteer, Account::default());
         self.hosts.entry(entry.host).or_insert(empty).1.apply(entry);
@@ -110,11 +110,11 @@ impl Replay {
         let Entry { kind, replica, host, volunteer, amount, .. } = *entry;
         match (kind, self.grants.get(&replica)) {
             (Kind::Grant, Some(_)) => return Err(RowError::PaidTwice(replica)),
-            (Kind::TakeBack, None) => return Err(RowError::NotPaid(replica)),
-            (Kind::TakeBack, Some(&(from, paid))) if (from, paid) != (host, amount) => {
+            (Kind::REVOCATION, None) => return Err(RowError::NotPaid(replica)),
+            (Kind::REVOCATION, Some(&(from, paid))) if (from, paid) != (host, amount) => {
                 return Err(RowError::OtherGrant { replica, host, amount, from, paid });
             }
-            (Kind::Grant, None) | (Kind::TakeBack, Some(_)) => {}
+            (Kind::Grant, None) | (Kind::REVOCATION, Some(_)) => {}
         }
         match self.hosts.get(&host) {
             Some(&(before, _)) if before != volunteer => {

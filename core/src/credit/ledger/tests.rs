@@ -50,11 +50,11 @@ fn row_hash_layout_is_stable() {
 
 #[test]
 fn revocation_reduces_balance() {
-    use Kind::{Grant, TakeBack};
+    use Kind::Grant;
     let rows = rows([
         entry(Grant, 0, 1, 5),
         entry(Grant, 1, 2, 5),
-        entry(TakeBack, 0, 1, 5),
+        entry(Kind::REVOCATION, 0, 1, 5),
         entry(Grant, 0, 1, 5),
         entry(Grant, 2, 1, 9),
     ]);
@@ -67,16 +67,16 @@ fn revocation_reduces_balance() {
 
 #[test]
 fn invalid_payments_are_refused_despite_valid_chain() {
-    use Kind::{Grant, TakeBack};
+    use Kind::Grant;
     let refused = |entries: &[Entry]| replay(&rows(entries.iter().copied())).unwrap_err();
     let replica = JobId(1).unit(7).replica(0);
     let first = entry(Grant, 0, 1, 5);
     assert_eq!(refused(&[first, first]), RowError::PaidTwice(replica));
     assert_eq!(refused(&[first, entry(Grant, 0, 2, 5)]), RowError::PaidTwice(replica));
-    assert_eq!(refused(&[entry(TakeBack, 0, 1, 5)]), RowError::NotPaid(replica));
-    let revocation = entry(TakeBack, 0, 1, 5);
+    assert_eq!(refused(&[entry(Kind::REVOCATION, 0, 1, 5)]), RowError::NotPaid(replica));
+    let revocation = entry(Kind::REVOCATION, 0, 1, 5);
     assert_eq!(refused(&[first, revocation, revocation]), RowError::NotPaid(replica));
-    for other in [entry(TakeBack, 0, 1, 4), entry(TakeBack, 0, 2, 5)] {
+    for other in [entry(Kind::REVOCATION, 0, 1, 4), entry(Kind::REVOCATION, 0, 2, 5)] {
         assert!(matches!(refused(&[first, other]), RowError::OtherGrant { .. }));
     }
     let moved = Entry { volunteer: VolunteerId(7), ..entry(Grant, 1, 1, 5) };
@@ -123,7 +123,8 @@ proptest! {
     ) {
         let last_row = *rows.last().unwrap();
         let mut changed = rows.clone();
-        let (a, b) = (a.index(rows.len()), b.index(rows.len()));
+        let a = a.index(rows.len());
+        let b = b.index(rows.len());
         match mutation {
             0 => changed.swap(a, b),
             1 => drop(changed.remove(a)),

@@ -29,8 +29,8 @@ pub(crate) fn decide(loaded: Loaded, admit: Admit, cx: &Context<'_>) -> Decision
         Ok(invite) => {
             let new = Account::new(admit.key, admit.name, cx.now);
             // A revoked scientist who rejoins keeps their quota.
-            let terms = existing.map_or(new.terms, |account| account.terms); // `terms`: the quota
-            let account = Account { terms, ..new };
+            let quota = existing.as_ref().unwrap_or(&new).quota();
+            let account = Account { terms: quota, ..new };
             let writes = vec![Write::PutInvite(invite), Write::PutAccount(account)];
             Decision { reply: Reply::Admitted, writes }
         }

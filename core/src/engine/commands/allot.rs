@@ -2,12 +2,12 @@
 
 use crate::account::Account;
 use crate::account::quota::{Change, Quota};
-use crate::api::command::Allot;
 use crate::api::refusal::Refusal;
 use crate::api::reply::Reply;
 use crate::base::limits::JOBS_OPEN_MAX;
 use crate::engine::state::check;
 use crate::engine::state::context::{Context, Decision};
+use crate::internal::SetQuota;
 use crate::job::Job;
 use crate::schedule::share::SHARE_MAX;
 use crate::store::{Store, StoreError, Write};
@@ -18,21 +18,21 @@ pub(crate) struct Loaded {
     jobs: Vec<Job>,
 }
 
-pub(crate) fn load(store: &dyn Store, allot: &Allot) -> Result<Loaded, StoreError> {
+pub(crate) fn load(store: &dyn Store, allot: &SetQuota) -> Result<Loaded, StoreError> {
     let mut jobs = store.jobs_open(JOBS_OPEN_MAX)?;
     jobs.retain(|job| job.submitter == allot.scientist);
     Ok(Loaded { account: store.account(&allot.scientist)?, jobs })
 }
 
-pub(crate) fn decide(loaded: Loaded, allot: &Allot, cx: &mut Context<'_>) -> Decision {
+pub(crate) fn decide(loaded: Loaded, allot: &SetQuota, cx: &mut Context<'_>) -> Decision {
     let Some(account) = loaded.account else {
         return Decision::refuse(Refusal::UnknownScientist(allot.scientist));
     };
-    let quota = match apply_changes(account.terms, &allot.changes) {
+    let quota = match apply_changes(account.quota(), &allot.changes) {
         Ok(quota) => quota,
         Err(refusal) => return Decision::refuse(refusal),
     };
-    if quota == account.terms {
+    if quota == account.quota() {
         return Decision::reply_only(Reply::Allotted(quota));
     }
     // The new quota may unblock work, and no other event would announce it to waiting hosts.
@@ -56,7 +56,8 @@ impl Quota {
     pub fn with(self, change: Change) -> Result<Self, Refusal> {
         Ok(match change {
             Change::Share(share) if share > SHARE_MAX => {
-                let (value, max) = (share.into(), SHARE_MAX.into());
+                let value = share.into();
+                let max = SHARE_MAX.into();
                 return Err(Refusal::OutOfBounds { field: "share", value, min: 0, max });
             }
             Change::Share(share) => Self { share, ..self },

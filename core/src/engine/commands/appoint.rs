@@ -12,7 +12,7 @@ pub(crate) fn decide(account: Option<Account>, appoint: Appoint) -> Decision {
     let Some(account) = account.filter(|account| !account.is_revoked()) else {
         return Decision::refuse(Refusal::UnknownScientist(scientist));
     };
-    let is_new = account.rank != rank;
+    let is_new = account.role() != rank;
     let account = Account { rank, ..account };
     let writes = if is_new { vec![Write::PutAccount(account)] } else { Vec::new() };
     Decision { reply: Reply::Appointed, writes }

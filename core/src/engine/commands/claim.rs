@@ -19,6 +19,7 @@ use crate::engine::state::{check, grant};
 use crate::engine::work::draw::is_bootstrapping;
 use crate::engine::work::role::Role;
 use crate::host::Host;
+use crate::internal::{HostNotTrusted, RequirementNotMet, SelfAssignmentDisabled};
 use crate::job::{Job, JobState};
 use crate::store::{Store, StoreError};
 use crate::trust::Plan;
@@ -57,10 +58,11 @@ pub(crate) fn decide(loaded: Loaded, claim: &Claim, cx: &mut Context<'_>) -> Dec
     rows.host_mut(claim.host).block = claim.block;
     rows.host_mut(claim.host).seen_at = cx.now;
     let lessee = Lessee { host: claim.host, role: Role::Trusted, may_share: false };
-    let (mut leased, mut taken) = (Leased::default(), Vec::new());
-    for (index, sealed) in claim.units.iter().copied().collect::<BTreeMap<u32, Digest>>() {
+    let mut leased = Leased::default();
+    let mut taken = Vec::new();
+    for (index, result_hash) in claim.units.iter().copied().collect::<BTreeMap<u32, Digest>>() {
         let unit = claim.job.unit(index);
-        if let Some(grant) = existing_grant(&rows, unit, claim.host, &sealed) {
+        if let Some(grant) = existing_grant(&rows, unit, claim.host, &result_hash) {
             add_grants(&mut leased, claim.job, &rows, [grant]);
             continue;
         }
@@ -71,11 +73,11 @@ pub(crate) fn decide(loaded: Loaded, claim: &Claim, cx: &mut Context<'_>) -> Dec
         let job = rows.job_mut(claim.job);
         job.counts.waiting -= 1;
         job.counts.open += 1;
-        job.begun_ahead += 1; // `begun_ahead`: units started out of order
+        *job.started_ahead_mut() += 1;
         rows.create_unit(WorkUnit::new(unit));
         let grant = lease(&mut rows, unit, lessee, cx);
         if let Some(replica) = rows.replica_mut(grant.replica) {
-            replica.sealed = Some(Box::new(sealed)); // `sealed`: commitment hash
+            replica.set_commitment(Some(Box::new(result_hash)));
         }
         add_grants(&mut leased, claim.job, &rows, [grant]);
     }
@@ -84,10 +86,15 @@ pub(crate) fn decide(loaded: Loaded, claim: &Claim, cx: &mut Context<'_>) -> Dec
 }
 
 /// Finds the host's lease for the same commitment. A host repeats its claim if the reply was lost.
-fn existing_grant(rows: &Rows, id: UnitId, host: HostId, sealed: &Digest) -> Option<LeaseGrant> {
+fn existing_grant(
+    rows: &Rows,
+    id: UnitId,
+    host: HostId,
+    result_hash: &Digest,
+) -> Option<LeaseGrant> {
     let unit = rows.unit(id)?;
     let mut replicas = unit.replicas.iter();
-    let replica = replicas.find(|it| it.host == host && it.sealed.as_deref() == Some(sealed))?;
+    let replica = replicas.find(|it| it.host == host && it.commitment() == Some(result_hash))?;
     let lease = rows.host(host).lease(id.replica(replica.number))?;
     Some(grant::new(*lease, unit.raised_limits()))
 }
@@ -110,14 +117,12 @@ fn validate(loaded: &Loaded, claim: &Claim, cx: &Context<'_>) -> Result<(), Refu
     check::active(host, cx.now)?;
     check::batch("units", claim.units.len())?;
     let job: &Job = rows.job(claim.job);
-    host.fits(job).map_err(|misfit| Refusal::Misfit { job: job.id, misfit })?;
+    host.fits(job).map_err(|misfit| RequirementNotMet { job: job.id, misfit })?;
     // In a job with a quorum, two colluding hosts could self-assign the same unit and decide it.
     let plan = job.policy.confidence.as_ref().map(Plan::new);
-    // `NotSelfChosen` means that the job does not allow self-assignment.
-    let plan = plan.ok_or(Refusal::NotSelfChosen(claim.job))?;
+    let plan = plan.ok_or(SelfAssignmentDisabled(claim.job))?;
     if *is_bootstrapping || !host.is_trusted(plan.probation) {
-        // `NoStanding` means that the host is not trusted yet.
-        return Err(Refusal::NoStanding { host: claim.host, job: claim.job });
+        return Err(HostNotTrusted { host: claim.host, job: claim.job });
     }
     Ok(())
 }

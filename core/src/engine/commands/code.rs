@@ -22,7 +22,7 @@ pub(crate) fn load(store: &dyn Store, set: &SetCode) -> Result<Loaded, StoreErro
 
 pub(crate) fn decide(loaded: Loaded, set: &SetCode, cx: &Context<'_>) -> Decision {
     let writes = set_code(loaded, set, cx);
-    writes.map_or_else(Decision::refuse, |writes| Decision { reply: Reply::Noted, writes })
+    writes.map_or_else(Decision::refuse, |writes| Decision { reply: Reply::ACK, writes })
 }
 
 fn set_code(loaded: Loaded, set: &SetCode, cx: &Context<'_>) -> Result<Vec<Write>, Refusal> {

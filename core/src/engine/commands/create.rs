@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::job::order::Order;
 use rand_core::Rng;
 
 use crate::api::command::{ReuseMode, Submit};
@@ -15,7 +16,6 @@ use crate::engine::state::context::Context;
 use crate::engine::state::rows::Rows;
 use crate::job::Job;
 use crate::job::manifest::{Dependency, Manifest, profile};
-use crate::job::order::Order;
 use crate::job::workflow::{Links, Scope};
 use crate::query::reuse::has_results;
 use crate::store::{Store, StoreError, Write};
@@ -34,7 +34,8 @@ pub(super) struct Creation {
 
 impl Creation {
     pub(super) fn load(store: &dyn Store, submit: &Submit) -> Result<Self, StoreError> {
-        let (mut sources, wanted) = (BTreeMap::new(), submit.manifest.sources());
+        let mut sources = BTreeMap::new();
+        let wanted = submit.manifest.sources();
         for id in submit.options.sources.iter().take(READERS_MAX + STAGES_MAX) {
             let job = store.job(*id)?.filter(|job| job.deleted_at.is_none() && !job.is_header());
             sources
@@ -79,7 +80,8 @@ impl Creation {
         for (number, dependency) in dependencies.list().iter().enumerate() {
             let source = dependency.source().and_then(|manifest| self.sources.get(&manifest));
             let Some(source) = source.filter(|it| it.workflow.deferral.is_none()) else { continue };
-            let (assumed, units_total) = (dependencies.source_units(number), source.units_total);
+            let assumed = dependencies.source_units(number);
+            let units_total = source.units_total;
             if assumed != units_total {
                 return Err(Refusal::SourceUnits { job: source.id, assumed, units_total });
             }

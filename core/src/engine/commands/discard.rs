@@ -12,5 +12,5 @@ pub(crate) fn decide(job: Option<&Job>, id: JobId, cx: &mut Context<'_>) -> Deci
         return Decision::refuse(Refusal::UnknownJob(id));
     }
     cx.update(id, Scope::Discard(0));
-    Decision::reply_only(Reply::Noted) // `Noted`: plain acknowledgement
+    Decision::reply_only(Reply::ACK)
 }

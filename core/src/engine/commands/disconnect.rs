@@ -20,5 +20,5 @@ pub(crate) fn decide(host: Option<Host>, id: HostId, cx: &mut Context<'_>) -> De
         cx.effects.expire_at(due_at);
         writes.push(Write::PutHost(Box::new(tab)));
     }
-    Decision { reply: Reply::Noted, writes } // `Noted`: plain acknowledgement
+    Decision { reply: Reply::ACK, writes }
 }

@@ -15,7 +15,8 @@ use crate::engine::state::owner::Owner;
 use crate::engine::state::{admission, check};
 use crate::host::linked::LinkedAccount;
 use crate::host::volunteer::Volunteer;
-use crate::host::{Counters, Host, HostState, Standing};
+use crate::host::{Counters, Host, HostState};
+use crate::internal::TrustRecord;
 use crate::job::requirement::Capabilities;
 use crate::store::{LastIds, Store, StoreError, Write};
 
@@ -30,7 +31,8 @@ pub(crate) struct Loaded {
 }
 
 pub(crate) fn load(store: &dyn Store, enrol: &Enrol) -> Result<Loaded, StoreError> {
-    let (host, last) = (store.host_by_key(&enrol.key)?, store.last_ids()?);
+    let host = store.host_by_key(&enrol.key)?;
+    let last = store.last_ids()?;
     let token = enrol.token.as_ref().filter(|_| host.is_none());
     let invite = token.map_or(Ok(None), |token| store.invite(token))?;
     let owner = match invite.as_ref().map(|invite| &invite.role) {
@@ -125,7 +127,8 @@ fn admit(
 }
 
 fn create_host(loaded: Loaded, enrol: Enrol, cx: &Context<'_>) -> Result<Decision, Refusal> {
-    let (host, mut writes) = (HostId(loaded.last.host + 1), Vec::new());
+    let host = HostId(loaded.last.host + 1);
+    let mut writes = Vec::new();
     let (volunteer, linked) = admit(loaded, &enrol, &mut writes, cx)?;
     writes.push(Write::PutHost(Box::new(Host {
         id: host,
@@ -136,7 +139,7 @@ fn create_host(loaded: Loaded, enrol: Enrol, cx: &Context<'_>) -> Result<Decisio
         nickname: enrol.nickname,
         capabilities: Arc::new(enrol.capabilities),
         state: HostState::Active,
-        standing: Standing::default(),
+        standing: TrustRecord::default(),
         reopening: None,
         counters: Counters::default(),
         errors: None,

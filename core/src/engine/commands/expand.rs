@@ -27,7 +27,8 @@ pub(crate) fn load(store: &dyn Store, expand: &Expand) -> Result<Option<Loaded>,
     let Some(deferral) = deferral.filter(|it| is_due && it.revision == expand.revision) else {
         return Ok(None);
     };
-    let (mut rows, old) = (Rows::default(), deferral.expansion);
+    let mut rows = Rows::default();
+    let old = deferral.expansion;
     old.iter().chain(&job.workflow.readers).try_for_each(|id| rows.load_job(store, *id))?;
     let mut new = None;
     if let Expansion::Job(submit) = &expand.expansion {
@@ -48,16 +49,16 @@ pub(crate) fn load(store: &dyn Store, expand: &Expand) -> Result<Option<Loaded>,
 }
 
 pub(crate) fn decide(loaded: Option<Loaded>, expand: &Expand, cx: &mut Context<'_>) -> Decision {
-    // `Noted` is a plain acknowledgement.
     let Some(Loaded { mut rows, old, new }) = loaded else {
-        return Decision::reply_only(Reply::Noted);
+        return Decision::reply_only(Reply::ACK);
     };
     let refusal = new.as_ref().and_then(|(submit, creation)| creation.check(submit).err());
     let failure = match &expand.expansion {
         Expansion::Failed(message) => Some(message.clone()),
         Expansion::Job(_) | Expansion::Empty => refusal.map(|it| it.to_string()),
     };
-    let (mut current, mut links) = (None, None);
+    let mut current = None;
+    let mut links = None;
     if let Some((submit, creation)) = new.filter(|_| failure.is_none()) {
         let is_same = |id: &JobId| {
             let old = rows.job(*id);
@@ -85,7 +86,7 @@ pub(crate) fn decide(loaded: Option<Loaded>, expand: &Expand, cx: &mut Context<'
     };
     end_unstarted(&mut rows, expand.job.unit(0), state, cx);
     end_job_if_last(&mut rows, expand.job, cx);
-    Decision { reply: Reply::Noted, writes: rows.into_writes().into_iter().chain(links).collect() }
+    Decision { reply: Reply::ACK, writes: rows.into_writes().into_iter().chain(links).collect() }
 }
 
 /// Creates the expansion of the deferred stage `id`. Quotas do not refuse it, as they admitted the
@@ -99,7 +100,8 @@ fn create(
     let deferred = rows.job(id).clone();
     let previous = deferred.workflow.deferral.as_ref().and_then(|it| it.expansion);
     let model = previous.map_or(&deferred, |it| rows.job(it));
-    let (policy, held_at) = (model.policy, deferred.held_at.or(model.held_at));
+    let policy = model.policy;
+    let held_at = deferred.held_at.or(model.held_at);
     let links = creation.create(rows, submit, deferred.reuse.from, cx);
     let job = rows.job(creation.id);
     let sources = job.workflow.sources.iter().map(|source| rows.job(*source));

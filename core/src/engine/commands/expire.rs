@@ -63,7 +63,7 @@ pub(crate) fn load(store: &dyn Store, cx: &mut Context<'_>) -> Result<Loaded, St
     let draws = draw::load(store, &mut rows, &hosts, cx)?;
     let disputes = judge::load(store, &mut rows, &hosts, cx)?;
     let moves = balance::load(store, &mut rows, cx)?;
-    let waking = store.units_waking(*cx.announced_until, cx.now)?; // `units_waking`: becoming ready
+    let waking = store.units_becoming_ready(*cx.announced_until, cx.now)?;
     Ok(Loaded { rows, expired, hosts, reopening, sweep, audits, draws, disputes, moves, waking })
 }
 
@@ -99,7 +99,7 @@ pub(crate) fn decide(loaded: Loaded, cx: &mut Context<'_>) -> Decision {
 
 /// The time of the next `Expire`. It is `now` if the last one left work unfinished.
 pub(crate) fn next_at(store: &dyn Store, now: Timestamp) -> Result<Option<Timestamp>, StoreError> {
-    let swept = store.jobs_swept(JOBS_OPEN_MAX)?; // jobs being cancelled, retried or deleted
+    let swept = store.jobs_being_swept(JOBS_OPEN_MAX)?;
     if swept.iter().any(|job| job.sweep_next().is_some()) {
         return Ok(Some(now));
     }
@@ -136,8 +136,7 @@ fn expire_lease(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
     cx.effects.abort(host.id, id);
     if let Some(replica) = rows.replica_mut(id) {
         replica.state = state;
-        // `is_voice` is set if the replica counts as a vote.
-        if !replica.is_voice {
+        if !replica.has_vote() {
             return reannounce(rows, id.unit, cx);
         }
         replica.failure = is_overdue.then_some(Failure::Deadline);

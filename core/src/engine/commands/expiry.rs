@@ -14,5 +14,5 @@ pub(crate) fn decide(job: Option<Job>, id: JobId, mark: ExpiryMark) -> Decision 
         ExpiryMark::Fetched(ended_at) => job.expiry.fetched_end = Some(ended_at),
         ExpiryMark::Announced(at) => job.expiry.announced_for = at,
     }
-    Decision { reply: Reply::Noted, writes: vec![Write::PutJob(Box::new(job))] }
+    Decision { reply: Reply::ACK, writes: vec![Write::PutJob(Box::new(job))] }
 }

@@ -8,6 +8,7 @@ use crate::api::refusal::Refusal;
 use crate::api::reply::Reply;
 use crate::base::id::JobId;
 use crate::engine::state::context::{Context, Decision};
+use crate::internal::QuotaExceeded;
 use crate::job::{Job, JobState, ReuseCursor};
 use crate::store::{Store, StoreError, Write};
 
@@ -79,6 +80,5 @@ fn validate(loaded: &Loaded, extend: &Extend) -> Result<(), Refusal> {
     // The copied results count towards the scientist's storage quota.
     let may_store =
         |it: &Account| it.may_submit(0, loaded.submit.stored_bytes, source.stored_bytes);
-    // `Reached` means that a quota is exhausted.
-    loaded.submit.account.as_ref().map_or(Ok(()), may_store).map_err(Refusal::Reached)
+    loaded.submit.account.as_ref().map_or(Ok(()), may_store).map_err(QuotaExceeded)
 }

@@ -7,18 +7,17 @@
 mod time_left;
 
 use crate::api::refusal::Refusal;
-use crate::api::reply::Reply;
 use crate::base::id::JobId;
 use crate::base::limits::JOBS_OPEN_MAX;
 use crate::engine::state::context::{Context, Decision};
 use crate::host::Host;
+use crate::internal::{CheckKind, ForecastReply, WaitForHosts, WaitForVolunteer};
 use crate::job::requirement::Misfit;
 use crate::job::{Job, JobState};
 use crate::query;
 use crate::query::{awaited_source, has_unstarted, quota_wait};
 use crate::schedule::forecast::{Forecast, Wait};
 use crate::store::{Store, StoreError};
-use crate::trust::job_stats::Test;
 use crate::unit::WorkUnit;
 use crate::unit::eligibility::Eligibility;
 use crate::unit::party::Parties;
@@ -59,7 +58,7 @@ pub(crate) fn decide(
         | JobState::Cancelled
         | JobState::Finished => Forecast::default(),
     };
-    Ok(Decision::reply_only(Reply::Foreseen(forecast)))
+    Ok(Decision::reply_only(ForecastReply(forecast)))
 }
 
 fn forecast(store: &dyn Store, job: &Job, cx: &Context<'_>) -> Result<Forecast, StoreError> {
@@ -104,8 +103,7 @@ fn workflow(store: &dyn Store, header: &Job, cx: &Context<'_>) -> Result<Forecas
 
 /// The number of different volunteers that must compute each unit.
 fn votes_needed(job: &Job) -> usize {
-    // `Test::Second` is a recheck by a second host.
-    let unit = WorkUnit { test: Test::Second, ..WorkUnit::new(job.id.unit(0)) };
+    let unit = WorkUnit { test: CheckKind::RECHECK, ..WorkUnit::new(job.id.unit(0)) };
     Rule::of(&job.policy).votes_min(&unit)
 }
 
@@ -153,7 +151,8 @@ impl HostPool {
 
     /// The reason to wait, if too few capable hosts have joined or none of them is working.
     fn host_wait(&self, job: &Job) -> Option<Wait> {
-        let (joined, needed) = (self.parties.count(), votes_needed(job));
+        let joined = self.parties.count();
+        let needed = votes_needed(job);
         if self.host_count == 0 {
             return Some(Wait::NoHost);
         }
@@ -167,12 +166,12 @@ impl HostPool {
     }
 
     fn unavailable(&self) -> Wait {
-        // `able` hosts can run the job, `resting` are paused, and `away` are disconnected.
-        Wait::Away { able: self.capable.len(), resting: self.paused, away: self.disconnected }
+        WaitForHosts { able: self.capable.len(), resting: self.paused, away: self.disconnected }
     }
 
     fn shared_network(&self) -> Option<Wait> {
-        let (volunteers, parties) = (self.parties.volunteers(), self.parties.count());
+        let volunteers = self.parties.volunteers();
+        let parties = self.parties.count();
         (volunteers > parties).then_some(Wait::SharedNetwork { volunteers, parties })
     }
 
@@ -214,6 +213,6 @@ impl HostPool {
         let misfit = |host: &Host| first.raised_limits().fits(&host.capabilities).err();
         let misfit = self.capable.iter().find_map(misfit);
         let wait = misfit.map(Wait::Misfit).or_else(|| self.shared_network());
-        Ok(Some(wait.unwrap_or_else(|| Wait::Newcomer { joined: self.parties.count() })))
+        Ok(Some(wait.unwrap_or_else(|| WaitForVolunteer { joined: self.parties.count() })))
     }
 }

@@ -33,7 +33,9 @@ pub(crate) struct Loaded {
 pub(crate) fn load(store: &dyn Store, forget: Forget) -> Result<Loaded, StoreError> {
     let Some(host) = store.host_by_key(&forget.key)? else { return Ok(Loaded::default()) };
     let mut loaded = Loaded { host: Some(host.id), ..Loaded::default() };
-    let (id, volunteer, is_forgotten) = (host.id, host.owner(), host.is_forgotten());
+    let id = host.id;
+    let volunteer = host.owner();
+    let is_forgotten = host.is_forgotten();
     let merged = host.linked.as_ref().map_or_else(|| vec![volunteer], |it| it.volunteers.clone());
     let is_blocked = !host.is_active();
     loaded.rows.add_host(host);
@@ -50,8 +52,7 @@ pub(crate) fn load(store: &dyn Store, forget: Forget) -> Result<Loaded, StoreErr
         loaded.siblings.iter().try_for_each(|other| loaded.rows.load_host(store, *other))?;
     }
     loaded.audits = draw::load_assigned(store, &mut loaded.rows, id)?;
-    // `disputes_calling` lists the disputes that have a question for the host.
-    loaded.questions = store.disputes_calling(id, DRAW_BATCH)?;
+    loaded.questions = store.disputes_asking(id, DRAW_BATCH)?;
     for unit in &loaded.questions {
         loaded.rows.load_unit_and_hosts(store, *unit)?;
     }
@@ -67,7 +68,9 @@ pub(crate) fn decide(loaded: Loaded, forget: Forget, cx: &mut Context<'_>) -> De
     // The account must not replace a blocked host by erasing it.
     let until = match rows.host(host).state {
         HostState::Suspended { until: Some(until), .. } => until,
-        HostState::Suspended { .. } | HostState::Active => cx.now.plus(cx.settings.rest_max),
+        HostState::Suspended { .. } | HostState::Active => {
+            cx.now.plus(cx.settings.suspension_max())
+        }
     };
     for sibling in siblings {
         let linked = rows.host_mut(sibling).linked_mut();

@@ -24,5 +24,5 @@ pub(crate) fn decide(job: Option<Job>, batch: IndexResults) -> Decision {
         }
         writes.push(Write::PutJob(Box::new(job)));
     }
-    Decision { reply: Reply::Noted, writes } // `Noted`: plain acknowledgement
+    Decision { reply: Reply::ACK, writes }
 }

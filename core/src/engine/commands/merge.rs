@@ -22,8 +22,10 @@ pub(crate) struct Loaded {
 }
 
 pub(crate) fn load(store: &dyn Store, merge: &Merge) -> Result<Loaded, StoreError> {
-    let (from, into) = (Owner::of_host(store, &merge.by)?, Owner::of_code(store, &merge.code)?);
-    let (mut earlier, mut disputing) = (Vec::new(), Vec::new());
+    let from = Owner::of_host(store, &merge.by)?;
+    let into = Owner::of_code(store, &merge.code)?;
+    let mut earlier = Vec::new();
+    let mut disputing = Vec::new();
     if let (Some(from), Some(_)) = (&from, &into) {
         for id in from.linked().iter().flat_map(|linked| linked.volunteers.iter().skip(1)) {
             earlier.extend(store.volunteer(*id)?);
@@ -40,7 +42,7 @@ pub(crate) fn load(store: &dyn Store, merge: &Merge) -> Result<Loaded, StoreErro
 
 pub(crate) fn decide(loaded: Loaded, merge: &Merge, cx: &mut Context<'_>) -> Decision {
     let writes = combine(loaded, merge, cx);
-    writes.map_or_else(Decision::refuse, |writes| Decision { reply: Reply::Noted, writes })
+    writes.map_or_else(Decision::refuse, |writes| Decision { reply: Reply::ACK, writes })
 }
 
 fn combine(loaded: Loaded, merge: &Merge, cx: &mut Context<'_>) -> Result<Vec<Write>, Refusal> {

@@ -17,5 +17,5 @@ pub(crate) fn decide(
             cx.effects.work_ready(job.id, job.counts.waiting.saturating_add(job.counts.open));
         }
     }
-    Ok(Decision::reply_only(Reply::Noted)) // `Noted`: plain acknowledgement
+    Ok(Decision::reply_only(Reply::ACK))
 }

@@ -3,6 +3,7 @@
 use crate::api::effect::Effect;
 use crate::base::limits::{BATCH_MAX, JOBS_OPEN_MAX, PAGE_MAX};
 use crate::base::time::Timestamp;
+use crate::internal::PromptEffect;
 use crate::schedule::host_tracker::HostTracker;
 use crate::store::{Store, StoreError};
 use crate::unit::dispute::Dispute;
@@ -25,7 +26,7 @@ pub(crate) fn lost_effects(store: &dyn Store) -> Result<Vec<Effect>, StoreError>
         let Some(last) = disputes.last() else { break };
         after = Some(last.unit);
         let hosts = disputes.iter().flat_map(Dispute::called);
-        effects.extend(hosts.map(|host| Effect::Turn { host })); // `Turn`: a prompt
+        effects.extend(hosts.map(|host| PromptEffect { host }));
     }
     for job in store.jobs_open(JOBS_OPEN_MAX)? {
         let units = job.counts.waiting.saturating_add(job.counts.open);

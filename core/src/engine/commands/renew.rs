@@ -96,7 +96,7 @@ fn check_revivable(rows: &Rows, host: &Host, id: ReplicaId) -> Result<Timestamp,
     }
     let job = rows.job(id.unit.job);
     let is_needed = unit.ready_at.is_some() && job.state == JobState::Open;
-    let is_same_epoch = replica.life == host.standing.life; // `life`: trust epoch
+    let is_same_epoch = replica.epoch() == host.epoch();
     let has_capacity = host.leases.len() < LEASES_PER_HOST_MAX;
     if late::may_renew(unit, replica) && is_needed && is_same_epoch && has_capacity {
         return Ok(replica.leased_at.plus(job.policy.deadline_ms));

@@ -38,5 +38,5 @@ pub(crate) fn decide(loaded: Loaded, cx: &mut Context<'_>) -> Decision {
     loaded.dependent.iter().for_each(|unit| cx.update(unit.job, Scope::RestoreInputs(unit.index)));
     loaded.orphans.iter().for_each(|unit| cx.update(unit.job, Scope::Recompute(unit.index)));
     *cx.repairs = loaded.units.into_iter().collect();
-    Decision::reply_only(Reply::Noted) // `Noted`: plain acknowledgement
+    Decision::reply_only(Reply::ACK)
 }

@@ -17,6 +17,7 @@ use crate::engine::unit::{equivocation, late};
 use crate::engine::work::fair_share;
 use crate::host::Host;
 use crate::host::errors::{HostErrors, Pauses};
+use crate::internal::CommitmentMismatch;
 use crate::store::{Store, StoreError};
 use crate::trust::commitment::{Commitment, Salt};
 use crate::unit::dispute::is_question as is_dispute_question;
@@ -75,13 +76,12 @@ fn report_one(
     }
     // A self-assigned replica must leave a trace, or its host could lease the unit again and have
     // its result accepted unchecked.
-    // `sealed` is the commitment hash of a self-assigned replica.
-    if outcome == Outcome::Returned && replica.sealed.is_none() {
+    if outcome == Outcome::Returned && replica.commitment().is_none() {
         return_replica(rows, id, cx);
         return Ok(Reported::Accepted);
     }
     // The lease had expired, and other hosts have decided the unit since.
-    let is_late = replica.is_voice && unit.state != UnitState::Open; // `is_voice`: counts as a vote
+    let is_late = replica.has_vote() && unit.state != UnitState::Open;
     let policy = rows.job(id.unit.job).policy;
     outcome::check(id, &outcome, &policy)?;
     check_commitment(rows, id, replica, &outcome, salt.as_deref())?;
@@ -100,7 +100,7 @@ fn report_one(
     if is_late {
         replica.remove_vote();
     }
-    if replica.is_voice {
+    if replica.has_vote() {
         advance(rows, id, cx);
     } else {
         compare(rows, id, cx);
@@ -137,7 +137,7 @@ fn end_lease(
 /// Classifies the outcome as a failure, if it counts against the unit's limit of replicas.
 fn classify_failure(rows: &Rows, id: ReplicaId, outcome: &Outcome) -> Option<Failure> {
     let unit = rows.unit(id.unit)?;
-    let replica = unit.replica(id.number).filter(|replica| replica.is_voice)?;
+    let replica = unit.replica(id.number).filter(|replica| replica.has_vote())?;
     if rows.host(replica.host).capabilities.is_browser() {
         return None;
     }
@@ -172,7 +172,8 @@ fn update_host_errors(host: &mut Host, job: JobId, outcome: &Outcome, cx: &mut C
 /// Undoes the lease of a replica that was returned unstarted.
 fn return_replica(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
     let Some(replica) = rows.replica_mut(id) else { return };
-    let (host, has_vote) = (replica.host, replica.is_voice);
+    let host = replica.host;
+    let has_vote = replica.has_vote();
     let is_probation = !has_vote && !replica.is_overtaken;
     replica.return_unstarted();
     fair_share::refund(rows.job(id.unit.job), cx);
@@ -264,12 +265,12 @@ fn check_commitment(
     outcome: &Outcome,
     salt: Option<&Salt>,
 ) -> Result<(), Refusal> {
-    let (Some(sealed), Some(class)) = (replica.sealed.as_deref(), outcome.class()) else {
+    let (Some(result_hash), Some(class)) = (replica.commitment(), outcome.class()) else {
         return Ok(());
     };
-    let (manifest, host) = (rows.job(id.unit.job).manifest, rows.host(replica.host).key);
-    let commitment = Commitment { manifest, unit: id.unit.index, host, sealed: *sealed };
-    let is_match = salt.is_some_and(|salt| commitment.opens_to(class, salt));
-    // `NotAsSealed` means that the result differs from the host's commitment.
-    if is_match { Ok(()) } else { Err(Refusal::NotAsSealed(id)) }
+    let manifest = rows.job(id.unit.job).manifest;
+    let host = rows.host(replica.host).key;
+    let commitment = Commitment { manifest, unit: id.unit.index, host, sealed: *result_hash };
+    let is_match = salt.is_some_and(|salt| commitment.matches(class, salt));
+    if is_match { Ok(()) } else { Err(CommitmentMismatch(id)) }
 }

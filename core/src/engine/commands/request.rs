@@ -20,9 +20,9 @@ use crate::engine::work::search::{Choice, Requester, Search};
 use crate::engine::work::{balance, fresh, hold, released};
 use crate::host::Host;
 use crate::host::lease::Lease;
+use crate::internal::CheckKind;
 use crate::schedule::host_tracker::PREFETCH;
 use crate::store::{Store, StoreError};
-use crate::trust::job_stats::Test;
 use crate::unit::replica::{Replica, ReplicaState};
 use crate::unit::resume::resume;
 
@@ -60,7 +60,8 @@ pub(crate) fn load(
     let mut rows = Rows::default();
     rows.try_load_host(store, request.host)?;
     let empty = |rows, idle| {
-        let (questions, choices) = (Vec::new(), Vec::new());
+        let questions = Vec::new();
+        let choices = Vec::new();
         Loaded { rows, questions, choices, idle, budget: None, paused: Vec::new() }
     };
     if validate(&rows, *request, cx.now).is_err() {
@@ -77,13 +78,12 @@ pub(crate) fn load(
         return Ok(empty(rows, Idle::LeasesFull { held }));
     }
     // Dispute questions come first, because other hosts are waiting and their deadlines are short.
-    // `disputes_calling` lists the disputes that have a question for the host.
-    let questions = store.disputes_calling(host.id, count)?;
+    let questions = store.disputes_asking(host.id, count)?;
     questions.iter().try_for_each(|unit| rows.load_unit_and_hosts(store, *unit))?;
-    cx.tracker.set_availability(host.id, request.outlook); // `outlook`: availability forecast
+    cx.tracker.set_availability(host.id, request.availability());
     let budget = LeaseBudget::new(&host, count - questions.len(), cx);
     let FairShareQueue { mut jobs, quotas, has_over_quota } = fair_share::load(store, cx)?;
-    let requester = Requester { host, availability: request.outlook, budget };
+    let requester = Requester { host, availability: request.availability(), budget };
     let mut search = Search::new(store, rows, requester, quotas, jobs.len())?;
     search.choose_repairs(cx)?;
     // Jobs with an assigned audit come first: the host may have requested a lease just for that.
@@ -141,10 +141,10 @@ pub(crate) fn decide(loaded: Loaded, request: Request, cx: &mut Context<'_>) -> 
         add_grants(&mut leased, job, &rows, grants);
     }
     if let Some(budget) = budget {
-        leased.is_served = track_demand(rows.host(request.host), budget, idle, cx);
+        leased.set_is_queue_full(track_demand(rows.host(request.host), budget, idle, cx));
         leased.is_busy = budget.refill_threshold().is_some();
     }
-    let idle = if leased.is_served { Idle::Served } else { idle };
+    let idle = if leased.is_queue_full() { Idle::QUEUE_FULL } else { idle };
     leased.idle = leased.leases.is_empty().then_some(idle);
     let is_stale = cx.now.since(rows.host(request.host).seen_at) >= SEEN_AT_INTERVAL;
     if is_stale || leased.idle.is_none() {
@@ -208,7 +208,7 @@ pub(crate) fn lease(
     let tainted = rows.tainted_chains(id);
     let has_confidence = rows.job(id.job).policy.confidence.is_some();
     let new = new_replica(rows.unit_mut(id).number_for(host), rows.host(host), cx);
-    let mut replica = Replica { is_voice: role.has_vote(), ..new }; // `is_voice`: counts as a vote
+    let mut replica = Replica { is_voice: role.has_vote(), ..new };
     let unit = rows.unit_mut(id);
     let party = replica.party();
     if role == Role::Repairer {
@@ -224,15 +224,16 @@ pub(crate) fn lease(
         let is_same_party = || unit.chain(old).all(|it| it.party().is_same_party(party));
         role != Role::Repairer && !has_confidence && (may_share || is_same_party())
     });
-    if role == Role::Founder && unit.test == Test::None {
-        unit.test = Test::Vote;
+    if role == Role::Founder && unit.check() == CheckKind::None {
+        unit.set_check(CheckKind::Vote);
     }
-    if replica.is_voice {
-        unit.turn = None; // `turn`: audit assignment
+    if replica.has_vote() {
+        unit.set_audit(None);
     }
     let replica_id = id.replica(replica.number);
     let resume_from = replica.resumed_from.as_deref().copied();
-    let (raised, inputs) = (unit.raised_limits(), unit.inputs());
+    let raised = unit.raised_limits();
+    let inputs = unit.inputs();
     unit.add(replica);
 
     let job = rows.job_mut(id.job);
@@ -256,7 +257,7 @@ fn new_replica(number: u16, host: &Host, cx: &Context<'_>) -> Replica {
         host: host.id,
         volunteer: host.owner(),
         block: host.block,
-        life: host.standing.life, // trust epoch
+        life: host.epoch(),
         is_voice: true,
         is_overtaken: false,
         chain: number,
@@ -264,7 +265,7 @@ fn new_replica(number: u16, host: &Host, cx: &Context<'_>) -> Replica {
         leased_at: cx.now,
         resumed_from: None,
         checkpoint: None,
-        sealed: None, // commitment hash
+        sealed: None,
         is_paid: false,
         signed: None,
         failure: None,

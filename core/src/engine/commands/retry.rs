@@ -15,6 +15,7 @@ use crate::engine::state::rows::Rows;
 use crate::engine::trust::reopen::recheck;
 use crate::engine::unit::advance::{block, restart};
 use crate::engine::unit::settle::{ResultChange, update_host_stats};
+use crate::internal::QuotaExceeded;
 use crate::job::raised_limits::RaisedLimits;
 use crate::job::workflow::Scope;
 use crate::job::{Job, JobState};
@@ -40,8 +41,7 @@ pub(crate) fn load(store: &dyn Store, retry: &Retry) -> Result<Loaded, StoreErro
         exists,
         account: store.account(&retry.by)?,
         submitter_open_jobs: open.iter().filter(|job| job.submitter == retry.by).count(),
-        // `jobs_swept` lists the jobs that are being cancelled, retried or deleted.
-        open_jobs: open.len() + store.jobs_swept(JOBS_OPEN_MAX)?.len(),
+        open_jobs: open.len() + store.jobs_being_swept(JOBS_OPEN_MAX)?.len(),
     })
 }
 
@@ -76,7 +76,8 @@ pub(crate) fn decide(loaded: Loaded, retry: Retry, cx: &mut Context<'_>) -> Deci
     }
     let mut rows = loaded.rows;
     let job = rows.job_mut(retry.job);
-    (job.state, job.ended_at) = (JobState::Retrying { next: 0, raised: retry.raised }, None);
+    (job.state, job.ended_at) =
+        (JobState::Retrying { next: 0, raised: retry.raised_limits() }, None);
     cx.effects.expire_at(cx.now);
     cx.effects.job_changed(retry.job);
     Decision { reply: Reply::Retrying { units }, writes: rows.into_writes() }
@@ -88,8 +89,7 @@ fn check_job_limits(loaded: &Loaded, job: &Job) -> Result<(), Refusal> {
         return Ok(());
     }
     if let Some(account) = &loaded.account {
-        // `Reached` means that a quota is exhausted.
-        account.may_submit(loaded.submitter_open_jobs as u64, 0, 0).map_err(Refusal::Reached)?;
+        account.may_submit(loaded.submitter_open_jobs as u64, 0, 0).map_err(QuotaExceeded)?;
     }
     let is_full = loaded.open_jobs >= JOBS_OPEN_MAX;
     if is_full { Err(Refusal::TooManyJobs { max: JOBS_OPEN_MAX }) } else { Ok(()) }

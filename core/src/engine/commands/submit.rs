@@ -13,6 +13,7 @@ use crate::engine::state::check;
 use crate::engine::state::context::{Context, Decision};
 use crate::engine::state::rows::Rows;
 use crate::engine::work::draw::RECENTLY_SEEN;
+use crate::internal::QuotaExceeded;
 use crate::job::Job;
 use crate::job::result_index::ReuseState;
 use crate::store::{Store, StoreError};
@@ -43,8 +44,8 @@ pub(crate) fn load(
     let open = store.jobs_open(JOBS_OPEN_MAX)?;
     let needed = parties_needed(submit);
     let account = store.account(&submit.submitter)?;
-    // `terms` is the scientist's quota.
-    let has_storage_quota = account.as_ref().is_some_and(|it| it.terms.stored_bytes_max.is_some());
+    let has_storage_quota =
+        account.as_ref().is_some_and(|it| it.quota().stored_bytes_max.is_some());
     let creation = Creation::load(store, submit)?;
     let existing = store.job_of(&submit.submitter, &submit.digest)?;
     let existing = existing
@@ -58,8 +59,7 @@ pub(crate) fn load(
         existing,
         submitter_open_jobs: open.iter().filter(|job| job.submitter == submit.submitter).count(),
         stored_bytes: if has_storage_quota { store.stored_bytes(&submit.submitter)? } else { 0 },
-        // `jobs_swept` lists the jobs that are being cancelled, retried or deleted.
-        open_jobs: open.len() + store.jobs_swept(JOBS_OPEN_MAX)?.len(),
+        open_jobs: open.len() + store.jobs_being_swept(JOBS_OPEN_MAX)?.len(),
         expansion: expansion.map(|id| store.job(id)).transpose()?.flatten(),
         creation,
     })
@@ -77,12 +77,13 @@ pub(crate) fn decide(loaded: &Loaded, submit: &Submit, cx: &mut Context<'_>) -> 
     }
     let open_jobs = loaded.submitter_open_jobs as u64;
     if let Err(reached) = account.may_submit(open_jobs, loaded.stored_bytes, submit.stored_bytes) {
-        return Decision::refuse(Refusal::Reached(reached)); // `Reached`: a quota is exhausted
+        return Decision::refuse(QuotaExceeded(reached));
     }
     if loaded.open_jobs >= JOBS_OPEN_MAX {
         return Decision::refuse(Refusal::TooManyJobs { max: JOBS_OPEN_MAX });
     }
-    let (needed, present) = (parties_needed(submit), loaded.parties.count());
+    let needed = parties_needed(submit);
+    let present = loaded.parties.count();
     if present < needed {
         let volunteers = loaded.parties.volunteers();
         return Decision::refuse(Refusal::TooFewVolunteers { needed, present, volunteers });
@@ -90,7 +91,8 @@ pub(crate) fn decide(loaded: &Loaded, submit: &Submit, cx: &mut Context<'_>) -> 
     if let Err(refusal) = loaded.creation.check(submit) {
         return Decision::refuse(refusal);
     }
-    let (mut rows, job) = (Rows::default(), loaded.creation.id);
+    let mut rows = Rows::default();
+    let job = loaded.creation.id;
     let reuse_from = match submit.options.reuse {
         ReuseMode::Units => Some(JobId(0)),
         // Its expansions may still reuse each other's results.
@@ -116,7 +118,8 @@ fn check_options(submit: &Submit) -> Result<(), Refusal> {
 /// Returns the existing job. The submission may close it to browsers, change which outputs are
 /// optional, and have results looked up for the units that have not started.
 fn resubmit(job: &Job, loaded: &Loaded, submit: &Submit, cx: &mut Context<'_>) -> Decision {
-    let (mut rows, mut links) = (Rows::default(), None);
+    let mut rows = Rows::default();
+    let mut links = None;
     for job in &loaded.to_close {
         rows.add_job(job.clone());
         rows.job_mut(job.id).suits_browsers = false;
@@ -148,7 +151,8 @@ fn resubmit(job: &Job, loaded: &Loaded, submit: &Submit, cx: &mut Context<'_>) -
 /// Lists the job `first` and its direct and indirect readers, as far as they are open to browsers.
 fn open_to_browsers(store: &dyn Store, first: JobId) -> Result<Vec<Job>, StoreError> {
     // A reader has a higher id than its sources, so each job is visited once.
-    let (mut jobs, mut pending) = (Vec::new(), BTreeSet::from([first]));
+    let mut jobs = Vec::new();
+    let mut pending = BTreeSet::from([first]);
     while let Some(id) = pending.pop_first() {
         if let Some(job) = store.job(id)?.filter(|job| job.suits_browsers) {
             pending.extend(&job.workflow.readers);

@@ -35,12 +35,12 @@ enum Action {
 impl Sweep {
     /// Loads the next batch of the first job that has a sweep in progress.
     pub(crate) fn load(store: &dyn Store, rows: &mut Rows) -> Result<Option<Self>, StoreError> {
-        // `jobs_swept` lists the jobs that are being cancelled, retried or deleted.
-        for job in store.jobs_swept(JOBS_OPEN_MAX)? {
+        for job in store.jobs_being_swept(JOBS_OPEN_MAX)? {
             let (Some(from), Some(action)) = (job.sweep_next(), Action::new(&job)) else {
                 continue;
             };
-            let (id, units_total) = (job.id, job.units_total);
+            let id = job.id;
+            let units_total = job.units_total;
             let page = store.units(id, from, EXPIRE_BATCH)?;
             let last = page.last().filter(|_| page.len() == EXPIRE_BATCH);
             let next = last.map_or(units_total, |unit| unit.id.index.saturating_add(1));

@@ -25,8 +25,7 @@ impl AuditDeadlines {
     ) -> Result<(), StoreError> {
         for host in hosts {
             if !self.0.contains_key(host) {
-                // `turns_of` counts the audits assigned to the host.
-                let queued = store.turns_of(*host, QUEUE_MAX)?;
+                let queued = store.audit_count(*host, QUEUE_MAX)?;
                 self.0.insert(*host, u32::try_from(queued).unwrap_or(u32::MAX));
             }
         }

@@ -6,6 +6,7 @@ use crate::api::effect::Effect;
 use crate::base::id::{HostId, JobId, ReplicaId, UnitId};
 use crate::base::limits::BATCH_MAX;
 use crate::base::time::Timestamp;
+use crate::internal::{CloseStreamEffect, PromptEffect, RecallEffect};
 
 #[derive(Debug, Default)]
 pub(crate) struct Effects {
@@ -89,16 +90,14 @@ impl Effects {
         let abort = self.abort.into_iter();
         let abort = abort.map(|(host, ids)| Effect::Abort { host, replicas: Vec::from_iter(ids) });
         let recalls = self.recalls.into_iter();
-        // `CallBack` recalls unstarted leases. `Dismiss` closes the host's stream.
         let recalls =
-            recalls.map(|(host, ids)| Effect::CallBack { host, replicas: Vec::from_iter(ids) });
-        let disconnects = self.disconnects.into_iter().map(|host| Effect::Dismiss { host });
+            recalls.map(|(host, ids)| RecallEffect { host, replicas: Vec::from_iter(ids) });
+        let disconnects = self.disconnects.into_iter().map(|host| CloseStreamEffect { host });
         let suspended = self.suspended.into_iter();
         let suspended = suspended.map(|(host, until)| Effect::Suspended { host, until });
         let changed = self.changed.into_iter().map(|job| Effect::JobChanged { job });
         let ended = self.ended.into_iter().map(|job| Effect::JobEnded { job });
-        // `Turn` prompts a host to request work.
-        let prompts = self.prompts.into_iter().map(|host| Effect::Turn { host });
+        let prompts = self.prompts.into_iter().map(|host| PromptEffect { host });
         let refills = self.refills.into_iter().map(|host| Effect::Refill { host });
         let ready = self.work_ready.into_iter();
         let ready = ready.map(|(job, count)| Effect::WorkReady { job, count });

@@ -11,6 +11,7 @@ use std::ops::Range;
 use crate::base::id::{HostId, JobId, ReplicaId, UnitId};
 use crate::credit::ledger::{Entry, Head, LedgerRow};
 use crate::host::Host;
+use crate::internal::{PutHostJobStats, RecordVote};
 use crate::job::Job;
 use crate::store::{Store, StoreError, Write};
 use crate::trust::job_stats::HostJobStats;
@@ -71,8 +72,8 @@ impl Rows {
     ) -> Result<(), StoreError> {
         let id = (job, host);
         if self.job(job).policy.confidence.is_some() && !self.stats.contains(id) {
-            // `part` returns the host's audit counts in the job.
-            let stats = store.part(job, host)?.unwrap_or_else(|| HostJobStats::new(job, host));
+            let stats =
+                store.host_job_stats(job, host)?.unwrap_or_else(|| HostJobStats::new(job, host));
             self.stats.add(id, stats);
         }
         Ok(())
@@ -228,8 +229,8 @@ impl Rows {
     /// leased. They have no vote. The unit and its hosts must be loaded.
     pub(crate) fn tainted_chains(&self, id: UnitId) -> BTreeSet<u16> {
         let replicas = self.units.get(id).replicas.iter();
-        let epoch = |host| self.hosts.get(host).standing.life; // `life`: trust epoch
-        let tainted = replicas.filter(|replica| replica.life != epoch(replica.host));
+        let epoch = |host| self.hosts.get(host).epoch();
+        let tainted = replicas.filter(|replica| replica.epoch() != epoch(replica.host));
         tainted.map(|replica| replica.chain).collect()
     }
 
@@ -254,10 +255,9 @@ impl Rows {
         let jobs = self.jobs.into_changed().map(Write::PutJob);
         let units = self.units.into_changed().map(|unit| Write::PutUnit(*unit));
         let hosts = self.hosts.into_changed().map(Write::PutHost);
-        let stats = self.stats.into_changed().map(|row| Write::PutPart(*row));
+        let stats = self.stats.into_changed().map(|row| PutHostJobStats(*row));
         let ledger = self.ledger.into_iter().map(Write::AppendLedger);
-        // `Vouch` records a vote for the accepted result.
-        let votes = self.votes.into_iter().map(|(host, unit)| Write::Vouch { host, unit });
+        let votes = self.votes.into_iter().map(|(host, unit)| RecordVote { host, unit });
         let evidence = self.evidence.into_iter();
         let evidence = evidence.map(|(host, it)| Write::KeepEvidence { host, of: Box::new(it) });
         let disputes = self.disputes.into_changed().map(Write::PutDispute);

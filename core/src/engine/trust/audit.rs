@@ -11,10 +11,10 @@ use crate::base::id::{HostId, JobId, UnitId};
 use crate::base::limits::{AUDIT_BATCH, JOB_STATS_BATCH};
 use crate::engine::state::context::Context;
 use crate::engine::state::rows::Rows;
+use crate::internal::CheckKind;
 use crate::job::{JobState, Settling};
 use crate::store::{Store, StoreError};
 use crate::trust::Plan;
-use crate::trust::job_stats::Test;
 use crate::unit::WorkUnit;
 
 /// A batch of one host's results in a settling job.
@@ -35,7 +35,8 @@ pub(crate) fn load(store: &dyn Store, rows: &mut Rows) -> Result<Option<Page>, S
     let (JobState::Settling(cursor), Some(confidence)) = (job.state, job.policy.confidence) else {
         return Ok(None);
     };
-    let (id, plan) = (job.id, Plan::new(&confidence));
+    let id = job.id;
+    let plan = Plan::new(&confidence);
     rows.add_job(job);
     let mut page = Page { job: id, cursor, units: Vec::new(), is_host_done: true, is_last: false };
     if page.cursor.owed == 0 {
@@ -49,7 +50,7 @@ pub(crate) fn load(store: &dyn Store, rows: &mut Rows) -> Result<Option<Page>, S
 
 /// Moves the cursor to the next host that owes audits. Returns false if there are no more.
 fn next_host(store: &dyn Store, page: &mut Page, plan: &Plan) -> Result<bool, StoreError> {
-    let stats = store.parts(page.job, page.cursor.host, JOB_STATS_BATCH)?;
+    let stats = store.job_stats(page.job, page.cursor.host, JOB_STATS_BATCH)?;
     let next = stats.iter().find(|host_stats| plan.audits_owed(host_stats) > 0);
     if let Some(host_stats) = next.or_else(|| stats.last()) {
         page.cursor = Settling {
@@ -64,8 +65,7 @@ fn next_host(store: &dyn Store, page: &mut Page, plan: &Plan) -> Result<bool, St
 
 fn load_units(store: &dyn Store, rows: &mut Rows, page: &mut Page) -> Result<(), StoreError> {
     let from = page.job.unit(page.cursor.next);
-    // `units_vouched` lists the units that the host voted for.
-    let mut units = store.units_vouched(page.cursor.host, from, AUDIT_BATCH)?;
+    let mut units = store.units_voted_on(page.cursor.host, from, AUDIT_BATCH)?;
     units.retain(|unit| unit.job == page.job);
     page.is_host_done = units.len() < AUDIT_BATCH;
     units.iter().try_for_each(|unit| rows.load_unit_and_hosts(store, *unit))?;
@@ -79,7 +79,7 @@ pub(crate) fn select(rows: &mut Rows, page: Page, cx: &mut Context<'_>) {
     for id in &units {
         let is_candidate = rows.unit(*id).is_some_and(|unit| may_be_audited(unit, cursor.host));
         if is_candidate && select_next(&mut cursor, cx.rng) {
-            reopen_unit(rows, *id, Test::Audit, cx);
+            reopen_unit(rows, *id, CheckKind::Audit, cx);
         }
     }
     cursor.next = units.last().map_or(cursor.next, |unit| unit.index.saturating_add(1));
@@ -108,7 +108,7 @@ pub(crate) fn select(rows: &mut Rows, page: Page, cx: &mut Context<'_>) {
 
 /// Whether this host first reported the unit's result, and it has not been checked at random yet.
 fn may_be_audited(unit: &WorkUnit, host: HostId) -> bool {
-    unit.attributed_host() == Some(host) && has_result(unit) && unit.test.may_be_audited()
+    unit.attributed_host() == Some(host) && has_result(unit) && unit.check().may_be_audited()
 }
 
 /// Decides whether to audit the next result. Exactly `owed` of the `unseen` results are selected,

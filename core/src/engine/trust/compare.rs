@@ -7,7 +7,7 @@ use crate::engine::state::context::Context;
 use crate::engine::state::rows::Rows;
 use crate::engine::unit::blame;
 use crate::engine::unit::settle::approve;
-use crate::trust::job_stats::Test;
+use crate::internal::CheckKind;
 use crate::unit::replica::{Replica, Verdict};
 use crate::unit::{UnitState, WorkUnit};
 
@@ -17,7 +17,8 @@ pub(crate) fn compare(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
     let Some(replica) = unit.replica(id.number).cloned() else { return };
     let result = replica.class();
     let has_confidence = rows.job(id.unit.job).policy.confidence.is_some();
-    let is_verified = if has_confidence { unit.test != Test::None } else { is_confirmed(unit) };
+    let is_verified =
+        if has_confidence { unit.check() != CheckKind::None } else { is_confirmed(unit) };
     let accepted = unit.first_valid().and_then(Replica::class).filter(|_| has_result(unit));
     let is_cancelled = rows.job(id.unit.job).is_cancelled();
     // An open unit has no canonical replica yet, and any of its results may become canonical.
@@ -37,7 +38,7 @@ pub(crate) fn compare(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
         blame::blame(rows, id.unit, &replica, cx);
     } else if has_confidence {
         // A newcomer that disagrees with one unchecked host may be right, so ask a third host.
-        reopen_unit(rows, id.unit, Test::Second, cx); // `Second`: recheck by a second host
+        reopen_unit(rows, id.unit, CheckKind::RECHECK, cx);
     }
 }
 

@@ -46,8 +46,7 @@ pub(crate) fn load(
     }
     let inactive: Vec<_> = hosts.iter().filter(|host| !rows.host(**host).is_active()).collect();
     for host in inactive {
-        // `disputes_calling` lists the disputes that have a question for the host.
-        let units = store.disputes_calling(*host, DRAW_BATCH)?;
+        let units = store.disputes_asking(*host, DRAW_BATCH)?;
         due.inactive.extend(units.into_iter().map(|unit| (*host, unit)));
     }
     due.inactive.iter().try_for_each(|(_, unit)| rows.load_unit_and_hosts(store, *unit))?;
@@ -118,7 +117,8 @@ fn draw_judges(rows: &mut Rows, id: UnitId, candidates: &Candidates, cx: &mut Co
 
 /// Picks a random eligible judge from `sample`.
 fn pick(rows: &Rows, id: UnitId, sample: &[HostId], cx: &mut Context<'_>) -> Option<HostId> {
-    let (unit, job) = (rows.unit(id)?, rows.job(id.job));
+    let unit = rows.unit(id)?;
+    let job = rows.job(id.job);
     let dispute = rows.dispute(id)?;
     let is_new = |host: &Host| {
         let mut parties = dispute.questions().map(|question| rows.host(question.host).party());

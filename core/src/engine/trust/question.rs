@@ -16,8 +16,9 @@ use crate::engine::unit::advance::advance;
 use crate::engine::unit::dispute_questions::{new_question, schedule_timeout, start_round};
 use crate::engine::unit::{dispute, equivocation};
 use crate::host::lease::{Lease, Replay};
+use crate::internal::{ActiveDispute, StateMismatch};
 use crate::trust::bisect::{Moment, Next};
-use crate::unit::dispute::{Question, Stage, UnderWay};
+use crate::unit::dispute::{Question, Stage};
 use crate::unit::replica::{CheckpointRef, Replica};
 use crate::unit::validate::Rule;
 
@@ -51,7 +52,7 @@ pub(crate) fn lease(
 }
 
 /// The last state on which both parties agreed. A party gets its own upload if there is one.
-fn agreed_state(under_way: &UnderWay, host: HostId) -> Option<CheckpointRef> {
+fn agreed_state(under_way: &ActiveDispute, host: HostId) -> Option<CheckpointRef> {
     let [first, second] = &under_way.parties;
     let (preferred, other) = if second.host == host { (second, first) } else { (first, second) };
     preferred.state.or(other.state)
@@ -125,7 +126,7 @@ fn check_state(
     if state.state_hash == *state_hash && Some(state.step) == calls {
         return Ok(Some(*state));
     }
-    Err(Refusal::OtherState(id)) // `OtherState`: wrong step or hash
+    Err(StateMismatch(id))
 }
 
 /// The host's disputed replica, if the host is a party and not a judge.
@@ -229,7 +230,7 @@ pub(crate) fn proceed(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
 }
 
 /// If both parties agreed on this step, stores their uploaded states as the next starting point.
-fn store_states(under_way: &mut UnderWay, calls: u64) {
+fn store_states(under_way: &mut ActiveDispute, calls: u64) {
     if under_way.bisection.agreed_at != calls {
         return;
     }

@@ -17,10 +17,10 @@ use crate::engine::unit::duplicates::remove_duplicate_votes;
 use crate::engine::unit::settle::{ResultChange, update_host_stats};
 use crate::engine::unit::{blame, payment};
 use crate::host::Host;
+use crate::internal::CheckKind;
 use crate::job::JobState;
 use crate::job::workflow::Scope;
 use crate::store::{Store, StoreError};
-use crate::trust::job_stats::Test;
 use crate::unit::replica::{Replica, Verdict};
 use crate::unit::{FailReason, UnitState, WorkUnit, transition};
 
@@ -44,8 +44,7 @@ pub(crate) fn load(
     let Some(from) = host.reopening.as_ref().map(|reopening| reopening.from) else {
         return Ok(None);
     };
-    // `units_vouched` lists the units that the host voted for.
-    let units = store.units_vouched(host.id, from, REOPEN_BATCH)?;
+    let units = store.units_voted_on(host.id, from, REOPEN_BATCH)?;
     units.iter().try_for_each(|unit| rows.load_unit_and_hosts(store, *unit))?;
     let last = units.last().filter(|_| units.len() == REOPEN_BATCH);
     let next = last.map(|unit| unit.after());
@@ -108,7 +107,8 @@ pub(crate) fn recheck(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
 /// Withdraws invalid verdicts if the result that they rest on has lost its quorum, and reopening
 /// cannot revise them: the unit has since started again, or its job was cancelled.
 fn withdraw_final_verdicts(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
-    let (tainted, job) = (rows.tainted_chains(id), rows.job(id.job));
+    let tainted = rows.tainted_chains(id);
+    let job = rows.job(id.job);
     let Some(unit) = rows.unit(id).filter(|_| job.policy.confidence.is_none()) else { return };
     let judged = |verdict| {
         let past = unit.replicas.iter().filter(|it| job.is_cancelled() || it.number < unit.first);
@@ -137,13 +137,16 @@ fn withdraw_final_verdicts(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
 
 /// The test for a unit that has lost a vote. A test applies to a result, so if no result is left,
 /// the next one gets a new random draw.
-pub(crate) fn remaining_test(unit: &WorkUnit, is_untainted: impl Fn(&Replica) -> bool) -> Test {
+pub(crate) fn remaining_test(
+    unit: &WorkUnit,
+    is_untainted: impl Fn(&Replica) -> bool,
+) -> CheckKind {
     let has_result = unit.voters().any(|it| is_untainted(it) && it.class().is_some());
-    if has_result { unit.test.inherited() } else { Test::None }
+    if has_result { unit.check().inherited() } else { CheckKind::None }
 }
 
 /// Withdraws a unit's accepted result, and sets the test that it must now pass.
-pub(crate) fn reopen_unit(rows: &mut Rows, id: UnitId, test: Test, cx: &mut Context<'_>) {
+pub(crate) fn reopen_unit(rows: &mut Rows, id: UnitId, test: CheckKind, cx: &mut Context<'_>) {
     let job = rows.job_mut(id.job);
     let has_confidence = job.policy.confidence.is_some();
     if job.state == JobState::Finished {
@@ -154,7 +157,7 @@ pub(crate) fn reopen_unit(rows: &mut Rows, id: UnitId, test: Test, cx: &mut Cont
     update_host_stats(rows, id, ResultChange::Withdrawn);
     let unit = rows.unit_mut(id);
     let withdrawn = transition::reopen(unit);
-    unit.test = test;
+    unit.set_check(test);
     if has_confidence {
         unit.reserve_votes_for_draw();
     }
@@ -187,7 +190,8 @@ pub(crate) fn has_result(unit: &WorkUnit) -> bool {
 /// Reverts the counters of a withdrawn verdict. Credit is handled separately, in [`payment`].
 fn revert_verdict(rows: &mut Rows, id: UnitId, number: u16, verdict: Verdict) {
     let Some(replica) = rows.replica(id.replica(number)) else { return };
-    let (host, began_chain) = (replica.host, replica.lineage.is_empty());
+    let host = replica.host;
+    let began_chain = replica.lineage.is_empty();
     let tally = &mut rows.job_mut(id.job).tally;
     match verdict {
         Verdict::Inconclusive => {}
@@ -201,7 +205,7 @@ fn revert_verdict(rows: &mut Rows, id: UnitId, number: u16, verdict: Verdict) {
             if began_chain {
                 let host = rows.host_mut(host);
                 host.counters.invalid = counter::minus(host.counters.invalid, 1);
-                host.standing.strikes = host.standing.strikes.saturating_sub(1);
+                host.trust_mut().strikes = host.trust().strikes.saturating_sub(1);
             }
         }
     }
@@ -220,5 +224,5 @@ fn discard_reused(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     count_as_open(rows, id);
     rows.unit_mut(id).forget_reused();
     cx.unit_changed(rows.job(id.job), id.index, true);
-    reopen_unit(rows, id, Test::None, cx);
+    reopen_unit(rows, id, CheckKind::None, cx);
 }

@@ -6,9 +6,9 @@ use crate::engine::state::context::Context;
 use crate::engine::state::rows::Rows;
 use crate::engine::unit::advance::advance;
 use crate::engine::unit::{blame, dispute};
+use crate::internal::{ActiveDispute, LeadReached};
 use crate::trust::bisect::{Finding, Moment, Next};
-use crate::trust::dispute::{Opinion, opinion};
-use crate::unit::dispute::UnderWay;
+use crate::trust::dispute::opinion;
 use crate::unit::replica::Replica;
 use crate::unit::validate::Rule;
 
@@ -29,8 +29,8 @@ pub(crate) fn apply(
     }
     for (party, finding) in under_way.parties.iter().zip(findings) {
         match finding {
-            Finding::Stands => {}
-            Finding::Silent => distrust(rows, id, party.replica),
+            Finding::NOT_REFUTED => {}
+            Finding::TIMED_OUT => distrust(rows, id, party.replica),
             Finding::Contradicted | Finding::Refuted => {
                 if let Some(replica) = rows.replica(id.replica(party.replica)).cloned() {
                     blame::blame(rows, id, &replica, cx);
@@ -46,10 +46,10 @@ pub(crate) fn apply(
 }
 
 /// Splits the judges into those that agree with the majority's verdict and those that do not.
-fn split_judges(under_way: &UnderWay, lead: u8) -> (Vec<HostId>, Vec<HostId>) {
+fn split_judges(under_way: &ActiveDispute, lead: u8) -> (Vec<HostId>, Vec<HostId>) {
     let Next::Judge { .. } = under_way.bisection.next() else { return Default::default() };
     let responses = under_way.responses();
-    let Opinion::Settled(settled) = opinion(responses.iter().flatten().copied(), lead) else {
+    let LeadReached(settled) = opinion(responses.iter().flatten().copied(), lead) else {
         return Default::default();
     };
     let judges = under_way.questions.iter().zip(responses);
@@ -63,9 +63,9 @@ fn split_judges(under_way: &UnderWay, lead: u8) -> (Vec<HostId>, Vec<HostId>) {
 /// its result for this unit loses its vote, and the host returns to probation.
 fn distrust(rows: &mut Rows, id: UnitId, number: u16) {
     let Some(replica) = rows.unit_mut(id).replica_mut(number) else { return };
-    replica.is_voice = false; // `is_voice`: counts as a vote
+    replica.set_has_vote(false);
     let host = replica.host;
-    rows.host_mut(host).standing.compared = 0; // `standing`: trust record
+    rows.host_mut(host).trust_mut().compared = 0;
 }
 
 /// Updates how the unit is tested, after it has lost a vote.
@@ -73,7 +73,7 @@ fn update_test(rows: &mut Rows, id: UnitId) {
     let tainted = rows.tainted_chains(id);
     let is_untainted = |replica: &Replica| !tainted.contains(&replica.chain);
     let unit = rows.unit_mut(id);
-    unit.test = remaining_test(unit, is_untainted);
+    unit.set_check(remaining_test(unit, is_untainted));
 }
 
 /// Ends the dispute without findings, so that full replicas decide the unit.

@@ -8,6 +8,7 @@ use crate::base::time::Timestamp;
 use crate::engine::state::context::{Change, Context};
 use crate::engine::state::rows::Rows;
 use crate::engine::unit::duplicates::remove_duplicate_votes;
+use crate::internal::NeedsAuditor;
 use crate::job::workflow::Scope;
 use crate::job::{Counts, JobState, Settling};
 use crate::unit::replica::{Failure, Replica, ReplicaState};
@@ -38,7 +39,7 @@ pub(crate) fn advance(rows: &mut Rows, changed: ReplicaId, cx: &mut Context<'_>)
         // replica, which announces the next.
         Transition::Wants { .. } if was_ready && is_plain_result => {}
         Transition::Wants { .. } => cx.effects.work_ready(id.job, 1),
-        Transition::WantsByTurn { draw_at } => cx.effects.expire_at(draw_at),
+        NeedsAuditor { draw_at } => cx.effects.expire_at(draw_at),
         Transition::Validated(settlement) => {
             settle(rows, id, &settlement, cx);
             let counts = &mut rows.job_mut(id.job).counts;
@@ -238,6 +239,7 @@ fn retry_at(unit: &WorkUnit, changed: u16, cx: &mut Context<'_>) -> Timestamp {
         return cx.now;
     }
     let failures = u32::try_from(unit.failed_by(Failure::HostError).count()).unwrap_or(u32::MAX);
-    let (base, max) = (cx.settings.backoff_base, cx.settings.backoff_max);
+    let base = cx.settings.backoff_base;
+    let max = cx.settings.backoff_max;
     cx.now.plus(backoff::pause(base, max, failures, cx.rng))
 }

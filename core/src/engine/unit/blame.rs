@@ -35,8 +35,8 @@ pub(crate) fn blame(rows: &mut Rows, id: UnitId, wrong: &Replica, cx: &mut Conte
     }
     let host = rows.host_mut(wrong.host);
     host.counters.invalid += 1;
-    host.standing.strikes = host.standing.strikes.saturating_add(1); // `standing`: trust record
-    if is_lie || has_confidence || host.standing.strikes >= cx.settings.invalid_max {
+    host.trust_mut().strikes = host.trust().strikes.saturating_add(1);
+    if is_lie || has_confidence || host.trust().strikes >= cx.settings.invalid_max {
         suspend(host, id, is_lie, cx);
     }
 }
@@ -60,11 +60,10 @@ fn ban_accomplices(rows: &mut Rows, id: UnitId, wrong: &Replica, cx: &mut Contex
             && replica.chain != wrong.chain
             && replica.lineage.is_empty()
     });
-    // `life` is the host's trust epoch.
-    let matching: Vec<_> = matching.map(|replica| (replica.host, replica.life)).collect();
+    let matching: Vec<_> = matching.map(|replica| (replica.host, replica.epoch())).collect();
     for (host, epoch) in matching {
-        let standing = rows.host(host).standing;
-        let was_caught = standing.life != epoch && epoch >= standing.pardoned;
+        let trust = rows.host(host).trust();
+        let was_caught = trust.epoch() != epoch && epoch >= trust.pardoned;
         match rows.host(host).state {
             HostState::Suspended { until: None, .. } => {}
             HostState::Suspended { .. } | HostState::Active if was_caught => {
@@ -130,12 +129,13 @@ fn is_shared(unit: &WorkUnit, wrong: &Replica) -> bool {
 /// Suspends a host and starts its next epoch. `Expire` then ends its leases, and rechecks the units
 /// that depend on its results.
 fn suspend(host: &mut Host, unit: UnitId, is_lie: bool, cx: &mut Context<'_>) {
-    host.standing.life = host.standing.life.saturating_add(1);
-    (host.standing.compared, host.standing.strikes) = (0, 0);
-    let suspensions = counter::minus(host.standing.life, host.standing.pardoned);
+    host.set_epoch(host.epoch().saturating_add(1));
+    host.trust_mut().compared = 0;
+    host.trust_mut().strikes = 0;
+    let suspensions = counter::minus(host.epoch(), host.trust().pardoned);
     let growth = SUSPENSION_GROWTH.saturating_pow(suspensions.saturating_sub(1));
-    // `rest_base` and `rest_max` are the shortest and the longest suspension.
-    let duration = Span(cx.settings.rest_base.0.saturating_mul(growth)).min(cx.settings.rest_max);
+    let duration = Span(cx.settings.suspension_min().0.saturating_mul(growth))
+        .min(cx.settings.suspension_max());
     let until = (!is_lie).then(|| cx.now.plus(duration));
     host.state = HostState::Suspended { suspended_at: cx.now, until, unit: Some(unit) };
     cx.effects.host_suspended(host.id, until);
@@ -155,7 +155,7 @@ pub(crate) fn expire_leases(host: &mut Host, cx: &mut Context<'_>) {
 /// Lifts a host's suspension. Its earlier results are rechecked, and paid again if confirmed.
 pub(crate) fn reinstate(host: &mut Host, cx: &mut Context<'_>) {
     host.state = HostState::Active;
-    host.standing.pardoned = host.standing.life;
+    host.trust_mut().pardoned = host.epoch();
     host.schedule_recheck(cx.now);
     cx.effects.expire_at(cx.now);
 }

@@ -14,15 +14,15 @@ use crate::base::time::Timestamp;
 use crate::engine::state::context::Context;
 use crate::engine::state::rows::Rows;
 use crate::host::Host;
+use crate::internal::{ActiveDispute, CheckKind};
 use crate::job::{Job, JobState};
 use crate::trust::bisect::{Bisection, Claim, Finding};
-use crate::trust::job_stats::Test;
-use crate::unit::dispute::{Ended, Party, UnderWay};
+use crate::unit::dispute::{Ended, Party};
 use crate::unit::replica::{Replica, ReplicaState};
 use crate::unit::{UnitState, WorkUnit, transition};
 
 /// The findings of a dispute that proved neither party wrong.
-const NO_FINDINGS: [Finding; 2] = [Finding::Stands; 2]; // `Stands`: not proved wrong
+const NO_FINDINGS: [Finding; 2] = [Finding::NOT_REFUTED; 2];
 
 /// Ends the current dispute if it has become pointless, and opens a new one if possible. Returns
 /// whether a dispute is now active, in which case the unit gets no further replicas.
@@ -39,7 +39,8 @@ pub(crate) fn continue_or_open(
     let Some(under_way) = new_dispute(rows, id, is_untainted, cx.now) else { return false };
     rows.dispute_mut(id).under_way = Some(under_way);
     let unit = rows.unit_mut(id);
-    (unit.ready_at, unit.turn) = (None, None); // `turn`: audit assignment
+    unit.ready_at = None;
+    unit.set_audit(None);
     start_round(rows, id, cx);
     true
 }
@@ -53,18 +54,18 @@ pub(crate) fn is_active(
     let under_way = rows.dispute(id).and_then(|dispute| dispute.under_way.as_ref());
     let (Some(under_way), Some(unit)) = (under_way, rows.unit(id)) else { return false };
     let has_vote = |party: &Party| {
-        // `is_voice` is set if the replica counts as a vote.
-        unit.replica(party.replica).is_some_and(|replica| replica.is_voice && is_untainted(replica))
+        unit.replica(party.replica)
+            .is_some_and(|replica| replica.has_vote() && is_untainted(replica))
     };
     is_contested(unit, rows.job(id.job), is_untainted) && under_way.parties.iter().all(has_vote)
 }
 
 /// Whether the unit has no accepted result yet, and one result must win by a lead.
 fn is_contested(unit: &WorkUnit, job: &Job, is_untainted: impl Fn(&Replica) -> bool) -> bool {
-    let needs_lead = match unit.test {
-        Test::Second | Test::Sample | Test::Audit => true,
+    let needs_lead = match unit.check() {
+        CheckKind::RECHECK | CheckKind::Sample | CheckKind::Audit => true,
         // When every host votes, a dissenter costs only one more replica.
-        Test::None | Test::Vote => false,
+        CheckKind::None | CheckKind::Vote => false,
     };
     let is_running = match job.state {
         JobState::Open | JobState::Settling(_) | JobState::Retrying { .. } => true,
@@ -82,8 +83,9 @@ fn new_dispute(
     id: UnitId,
     is_untainted: impl Fn(&Replica) -> bool + Copy,
     now: Timestamp,
-) -> Option<UnderWay> {
-    let (unit, job) = (rows.unit(id)?, rows.job(id.job));
+) -> Option<ActiveDispute> {
+    let unit = rows.unit(id)?;
+    let job = rows.job(id.job);
     if !job.may_have_disputes() || !is_contested(unit, job, is_untainted) || !may_open(rows, id) {
         return None;
     }
@@ -92,7 +94,7 @@ fn new_dispute(
     let first = reachable.next()?;
     let second = reachable.find(|replica| replica.class() != first.class())?;
     let party = |vote: &Replica| Party { replica: vote.number, host: vote.host, state: None };
-    Some(UnderWay {
+    Some(ActiveDispute {
         parties: [party(first), party(second)],
         bisection: Bisection::open([claim(first)?, claim(second)?])?,
         rounds: 0,
@@ -130,7 +132,6 @@ fn claim(replica: &Replica) -> Option<Claim> {
         | ReplicaState::Returned => return None,
     };
     let checkpoint = replica.checkpoint.as_ref().map(|it| (it.step, it.state_hash));
-    // `told` is a state that the party reported earlier.
     Some(Claim { class: replica.class()?, ended_by, told: checkpoint })
 }
 
@@ -152,7 +153,7 @@ pub(crate) fn end(
     }
     abort_questions(rows, id, cx);
     let dispute = rows.dispute_mut(id);
-    if let Some(UnderWay { parties, bisection, rounds, .. }) = dispute.under_way.take() {
+    if let Some(ActiveDispute { parties, bisection, rounds, .. }) = dispute.under_way.take() {
         dispute.ended.push(Ended {
             hosts: parties.map(|party| party.host),
             findings,

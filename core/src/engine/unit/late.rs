@@ -9,18 +9,17 @@ use crate::unit::replica::{Replica, ReplicaState};
 
 /// Whether an expired replica may get its lease back: its vote has not moved to another replica.
 pub(crate) fn may_renew(unit: &WorkUnit, late: &Replica) -> bool {
-    // `is_voice` is set if the replica counts as a vote.
-    is_end_of_chain(unit, late) && late.is_voice && unit.conflicts(late).next().is_none()
+    is_end_of_chain(unit, late) && late.has_vote() && unit.conflicts(late).next().is_none()
 }
 
 /// Whether an expired replica may still be reported. This is also allowed while its host is
 /// computing the unit again; [`abort_newer_attempt`] then ends that attempt.
 pub(crate) fn may_report(unit: &WorkUnit, late: &Replica) -> bool {
     let is_retake = |other: &Replica| {
-        late.is_voice && other.host == late.host && other.state == ReplicaState::Leased
+        late.has_vote() && other.host == late.host && other.state == ReplicaState::Leased
     };
     is_end_of_chain(unit, late)
-        && (late.is_voice || late.is_overtaken)
+        && (late.has_vote() || late.is_overtaken)
         && unit.conflicts(late).all(is_retake)
 }
 

@@ -19,7 +19,7 @@ pub(crate) fn pay(rows: &mut Rows, id: ReplicaId, now: Timestamp) {
 
 /// Revokes a replica's credit, if it has any.
 pub(crate) fn revoke(rows: &mut Rows, id: ReplicaId, now: Timestamp) {
-    post_entry(rows, id, Kind::TakeBack, now);
+    post_entry(rows, id, Kind::REVOCATION, now);
 }
 
 /// Updates the credit of replicas whose hosts were caught after leasing them. Such replicas have no
@@ -36,15 +36,15 @@ pub(crate) fn reconcile_caught_hosts(
 ) {
     let replicas = rows.unit(unit).map(|unit| unit.replicas.as_slice()).unwrap_or_default();
     let kind_for = |replica: &Replica| {
-        let standing = rows.host(replica.host).standing;
-        if replica.life == standing.life || replica.class().is_none() {
+        let trust = rows.host(replica.host).trust();
+        if replica.epoch() == trust.epoch() || replica.class().is_none() {
             return None;
         }
-        let is_pardoned = replica.life < standing.pardoned; // `life`: trust epoch
+        let is_pardoned = replica.epoch() < trust.pardoned;
         match accepted {
-            None => replica.is_voice.then_some(Kind::TakeBack), // `is_voice`: counts as a vote
+            None => replica.has_vote().then_some(Kind::REVOCATION),
             Some(_) if replica.class() == accepted => is_pardoned.then_some(Kind::Grant),
-            Some(_) => Some(Kind::TakeBack),
+            Some(_) => Some(Kind::REVOCATION),
         }
     };
     let entries: Vec<_> =
@@ -57,13 +57,14 @@ pub(crate) fn reconcile_caught_hosts(
 fn post_entry(rows: &mut Rows, id: ReplicaId, kind: Kind, at: Timestamp) {
     let is_paid = match kind {
         Kind::Grant => true,
-        Kind::TakeBack => false,
+        Kind::REVOCATION => false,
     };
     let Some(replica) = rows.replica(id) else { return };
     if replica.is_paid == is_paid {
         return;
     }
-    let (host, volunteer) = (replica.host, rows.host(replica.host).volunteer);
+    let host = replica.host;
+    let volunteer = rows.host(replica.host).volunteer;
     let amount = credit_for(rows, id, replica);
     if !is_paid && amount == MicroCredits(0) {
         // Nothing to revoke. This also preserves credit that old releases granted for time.
@@ -75,7 +76,7 @@ fn post_entry(rows: &mut Rows, id: ReplicaId, kind: Kind, at: Timestamp) {
     let row = rows.host_mut(host);
     row.credit = match kind {
         Kind::Grant => row.credit.plus(amount),
-        Kind::TakeBack => MicroCredits(counter::minus(row.credit.0, amount.0)),
+        Kind::REVOCATION => MicroCredits(counter::minus(row.credit.0, amount.0)),
     };
     rows.append(Entry { kind, replica: id, host, volunteer, amount, at });
 }

@@ -17,7 +17,8 @@ pub(crate) fn insert(rows: &mut Rows, unit: WorkUnit, cx: &mut Context<'_>) {
     let job = rows.job_mut(id.job);
     job.stored_bytes =
         blobs.iter().map(|(_, bytes)| *bytes).fold(job.stored_bytes, u64::saturating_add);
-    job.begun_ahead += u32::from(!job.workflow.is_dependent && job.fresh_next() != Some(id.index));
+    *job.started_ahead_mut() +=
+        u32::from(!job.workflow.is_dependent && job.fresh_next() != Some(id.index));
     job.counts.waiting -= 1;
     job.counts.done += 1;
     job.reused += 1;

@@ -4,8 +4,8 @@ use crate::base::backoff::below;
 use crate::base::id::UnitId;
 use crate::engine::state::context::Context;
 use crate::engine::state::rows::Rows;
+use crate::internal::CheckKind;
 use crate::trust::Plan;
-use crate::trust::job_stats::Test;
 use crate::unit::replica::Replica;
 use crate::unit::{UnitState, WorkUnit, transition};
 
@@ -23,7 +23,7 @@ pub(crate) fn draw(
     let job = rows.job(id.job);
     let Some(plan) = job.policy.confidence.as_ref().map(Plan::new) else { return };
     let Some(unit) = rows.unit(id) else { return };
-    let is_untested = unit.state == UnitState::Open && unit.test == Test::None;
+    let is_untested = unit.state == UnitState::Open && unit.check() == CheckKind::None;
     if !is_untested {
         return;
     }
@@ -33,21 +33,20 @@ pub(crate) fn draw(
     // A host may have picked a self-assigned unit in order to forge it, so these are always
     // checked. The check does not count as an audit, or correct self-assigned results could use up
     // the audits of a host's other results.
-    // `sealed` is the commitment hash of a self-assigned replica.
-    if unit.voters().any(|replica| replica.sealed.is_some()) {
-        return require_test(rows.unit_mut(id), Test::Second); // `Second`: recheck by a second host
+    if unit.voters().any(|replica| replica.commitment().is_some()) {
+        return require_test(rows.unit_mut(id), CheckKind::RECHECK);
     }
     let agrees = |replica: &&Replica| is_untainted(replica) && replica.class() == Some(result);
     let Some(host) = unit.voters().find(agrees).map(|replica| replica.host) else { return };
-    let hosts = job.parts.max(plan.founders()); // `parts`: hosts with audit counts
+    let hosts = job.hosts_with_results().max(plan.trusted_parties_min());
     let stats = rows.host_stats(id.job, host);
     let rate = plan.sample_ppm(stats, u64::from(job.units_total / hosts.max(1)));
     if below(PPM, cx.rng) < u64::from(rate) {
-        require_test(rows.unit_mut(id), Test::Sample);
+        require_test(rows.unit_mut(id), CheckKind::Sample);
     }
 }
 
-fn require_test(unit: &mut WorkUnit, test: Test) {
-    unit.test = test;
+fn require_test(unit: &mut WorkUnit, test: CheckKind) {
+    unit.set_check(test);
     unit.reserve_votes_for_draw();
 }

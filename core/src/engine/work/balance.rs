@@ -95,8 +95,7 @@ fn best_run_time(
     let Some(unit) = rows.unit(id.unit) else { return Ok(None) };
     let job = rows.job(id.unit.job);
     let is_movable = |replica: &Replica| {
-        // `is_voice` is set if the replica counts as a vote.
-        replica.state == ReplicaState::Leased && replica.is_voice && !replica.is_overtaken
+        replica.state == ReplicaState::Leased && replica.has_vote() && !replica.is_overtaken
     };
     let is_open = unit.state == UnitState::Open && job.state == JobState::Open && !job.is_paused();
     if !is_open || !unit.replica(id.number).is_some_and(is_movable) {
@@ -140,7 +139,7 @@ fn overtake(rows: &mut Rows, host: HostId, id: ReplicaId, cx: &mut Context<'_>) 
     let is_working = cx.tracker.is_working(host);
     let Some(replica) = rows.replica_mut(id) else { return };
     // The replica may have expired, or its unit ended, earlier in this command.
-    if replica.state != ReplicaState::Leased || !replica.is_voice {
+    if replica.state != ReplicaState::Leased || !replica.has_vote() {
         return;
     }
     if !is_working && !has_confidence && replica.checkpoint.is_some() {

@@ -20,11 +20,11 @@ use crate::engine::unit::advance::{advance, fail_over_limit};
 use crate::engine::work::fallback::Voters;
 use crate::engine::work::hold;
 use crate::host::Host;
+use crate::internal::CheckKind;
 use crate::job::requirement::Capabilities;
 use crate::job::{Job, JobState};
 use crate::store::{Store, StoreError};
 use crate::trust::Plan;
-use crate::trust::job_stats::Test;
 use crate::unit::eligibility::Eligibility;
 use crate::unit::party::Parties;
 use crate::unit::replica::{Failure, Replica};
@@ -86,11 +86,12 @@ pub(crate) fn load(
             draws.deadlines.load(store, sample.by_work.iter().chain(&sample.others))?;
         }
         if let Some(row) = rows.unit(*unit).filter(|it| it.failed_by(Failure::Limit).count() > 0) {
-            let (job, mut units) = (rows.job(unit.job), vec![row.clone()]);
+            let job = rows.job(unit.job);
+            let mut units = vec![row.clone()];
             Voters { store, job, probation: probation(job) }.retain_over_limit(&mut units, cx)?;
             draws.over_limit.extend(units.iter().map(|unit| unit.id));
         }
-        let auditor = rows.unit(*unit).and_then(|unit| unit.turn?.host); // `turn`: audit assignment
+        let auditor = rows.unit(*unit).and_then(|unit| unit.audit()?.host);
         if let Some(host) = auditor.filter(|host| checked.insert(*host)) {
             rows.load_host(store, host)?;
             if is_absent(rows.host(host), rows.job(unit.job), cx.now) {
@@ -108,8 +109,7 @@ pub(crate) fn load_assigned(
     rows: &mut Rows,
     host: HostId,
 ) -> Result<Vec<UnitId>, StoreError> {
-    // `units_of_turn` lists the audits assigned to the host.
-    let units = store.units_of_turn(host, DRAW_BATCH)?;
+    let units = store.units_to_audit(host, DRAW_BATCH)?;
     let ids = units.iter().map(|unit| unit.id).collect();
     units.into_iter().try_for_each(|unit| rows.add_unit_and_hosts(store, unit))?;
     Ok(ids)
@@ -150,8 +150,7 @@ pub(crate) fn candidates(
         let unit = store.units(job, from, 1)?.pop();
         // Self-assigned and dropped units must not raise a host's odds of being drawn.
         let first_reporter = |unit: WorkUnit| {
-            // `sealed` is the commitment hash of a self-assigned replica.
-            let mut votes = unit.voters().filter(|replica| replica.sealed.is_none());
+            let mut votes = unit.voters().filter(|replica| replica.commitment().is_none());
             votes.find(|replica| replica.class().is_some()).map(|replica| replica.host)
         };
         sample.by_work.extend(unit.and_then(first_reporter));
@@ -191,21 +190,20 @@ pub(crate) fn is_bootstrapping(
 ) -> Result<bool, StoreError> {
     let Some(confidence) = &job.policy.confidence else { return Ok(false) };
     let plan = Plan::new(confidence);
-    let founders = plan.founders() as usize; // `founders`: trusted parties required
+    let parties_min = plan.trusted_parties_min() as usize;
     let seen_since = cx.now.minus(RECENTLY_SEEN);
     if cx.tracker.has_many_absent() {
         // Try the working hosts first: the store query would scan all departed trusted hosts.
         let mut parties = Parties::default();
-        for id in cx.tracker.working().take(founders * CANDIDATES) {
+        for id in cx.tracker.working().take(parties_min * CANDIDATES) {
             let is_trusted = |it: &&Host| it.is_trusted(plan.probation) && it.seen_at >= seen_since;
             store.host(id)?.iter().filter(is_trusted).for_each(|host| parties.add(host));
-            if parties.count() >= founders {
+            if parties.count() >= parties_min {
                 return Ok(false);
             }
         }
     }
-    // `parties_of_standing` counts the independent trusted parties.
-    Ok(store.parties_of_standing(plan.probation, seen_since, founders)? < founders)
+    Ok(store.trusted_party_count(plan.probation, seen_since, parties_min)? < parties_min)
 }
 
 /// Performs the loaded draws.
@@ -218,7 +216,7 @@ pub(crate) fn draw(rows: &mut Rows, draws: Draws, cx: &mut Context<'_>) {
     }
     for id in &units {
         // An earlier item of this batch may have changed the unit.
-        let audit = rows.unit(*id).and_then(|unit| unit.turn);
+        let audit = rows.unit(*id).and_then(|unit| unit.audit());
         if audit.is_none_or(|audit| audit.draw_at > cx.now) {
             continue;
         }
@@ -239,13 +237,13 @@ pub(crate) fn draw(rows: &mut Rows, draws: Draws, cx: &mut Context<'_>) {
 
 /// Makes the unit's next draw due now, if its auditor is not expected to lease it.
 pub(crate) fn redraw_if_absent(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
-    let audit = rows.unit(id).and_then(|unit| unit.turn);
+    let audit = rows.unit(id).and_then(|unit| unit.audit());
     let auditor = audit.and_then(|audit| rows.get_host(audit.host?));
     // An earlier item of this batch may have changed the unit.
     if auditor.is_none_or(|host| !is_absent(host, rows.job(id.job), cx.now)) {
         return;
     }
-    if let Some(audit) = &mut rows.unit_mut(id).turn {
+    if let Some(audit) = rows.unit_mut(id).audit_mut() {
         audit.draw_at = cx.now;
         cx.effects.expire_at(cx.now);
     }
@@ -254,7 +252,8 @@ pub(crate) fn redraw_if_absent(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>
 /// Opens the unit to a vote by any hosts, because too few are trusted to draw an auditor.
 fn open_to_vote(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     let unit = rows.unit_mut(id);
-    (unit.test, unit.turn) = (Test::Vote, None);
+    unit.set_check(CheckKind::Vote);
+    unit.set_audit(None);
     let last = unit.next_number().saturating_sub(1);
     advance(rows, id.replica(last), cx);
 }
@@ -275,7 +274,7 @@ fn draw_auditor(
         let last = unit.next_number().saturating_sub(1);
         return advance(rows, id.replica(last), cx);
     }
-    let Some(previous) = unit.turn else { return };
+    let Some(previous) = unit.audit() else { return };
     let other_isa = cross_audited(rows, id, cx).map(|it| candidates.without_isa(rows, &it.isa));
     let mut choose = |among: &Candidates, worst| {
         let mut samples = [&among.by_work, &among.others].into_iter();
@@ -295,7 +294,7 @@ fn draw_auditor(
     };
     let draw_at = cx.now.plus(timeout);
     cx.effects.expire_at(draw_at);
-    rows.unit_mut(id).turn = Some(AuditAssignment { host: auditor, draw_at, draws });
+    rows.unit_mut(id).set_audit(Some(AuditAssignment { host: auditor, draw_at, draws }));
 }
 
 /// Randomly decides whether the auditor should have a different instruction set, and if so returns
@@ -305,7 +304,7 @@ fn cross_audited(rows: &Rows, id: UnitId, cx: &mut Context<'_>) -> Option<Arc<Ca
     let unit = rows.unit(id)?;
     let mut results = unit.voters().filter(|replica| replica.class().is_some());
     let audited = results.next()?;
-    let is_audit = unit.test.is_by_chance() && results.next().is_none();
+    let is_audit = unit.check().is_by_chance() && results.next().is_none();
     let is_cross_audit = is_audit && below(Plan::CROSSED_PER.into(), cx.rng) == 0;
     is_cross_audit.then(|| Arc::clone(&rows.host(audited.host).capabilities))
 }
@@ -319,8 +318,9 @@ fn pick(
     worst: Eligibility,
     cx: &mut Context<'_>,
 ) -> Option<HostId> {
-    let (unit, job) = (rows.unit(id)?, rows.job(id.job));
-    let previous = unit.turn.and_then(|audit| audit.host);
+    let unit = rows.unit(id)?;
+    let job = rows.job(id.job);
+    let previous = unit.audit().and_then(|audit| audit.host);
     let hosts = sample.iter().map(|host| rows.host(*host));
     let hosts = hosts.filter(|host| {
         unit.eligibility(host) <= worst && may_audit(host, job, cx) && previous != Some(host.id)
@@ -354,7 +354,7 @@ mod tests {
     use crate::api::settings::Settings;
     use crate::base::digest::Digest;
     use crate::engine::state::effects::Effects;
-    use crate::host::Standing;
+    use crate::internal::TrustRecord;
     use crate::schedule::Schedule;
     use crate::schedule::estimate::Estimates;
     use crate::schedule::host_tracker::HostTracker;
@@ -364,7 +364,7 @@ mod tests {
 
     /// Creates a job with one unit to audit, reported by host 1. Hosts 2 and up have the
     /// instruction sets in `isas`.
-    fn rows(test: Test, isas: &[&str]) -> (Rows, UnitId) {
+    fn rows(test: CheckKind, isas: &[&str]) -> (Rows, UnitId) {
         let mut rows = Rows::default();
         let job = Job { state: JobState::Open, ..samples::job_with_confidence(1) };
         let id = job.id.unit(0);
@@ -384,15 +384,15 @@ mod tests {
                 profiles: [job.requirement.profile].into(),
                 ..Arc::unwrap_or_clone(host.capabilities)
             };
-            let standing = Standing { compared: 1_000, ..Standing::default() };
-            rows.add_host(Host { standing, capabilities: capabilities.into(), ..host });
+            let trust = TrustRecord { compared: 1_000, ..TrustRecord::default() };
+            rows.add_host(Host { standing: trust, capabilities: capabilities.into(), ..host });
         }
         rows.add_job(job);
         (rows, id)
     }
 
     /// Counts how often each of hosts 2 to 5 is chosen in `draws` draws.
-    fn count_draws(test: Test, isas: [&str; 4], draws: u32) -> [u32; 4] {
+    fn count_draws(test: CheckKind, isas: [&str; 4], draws: u32) -> [u32; 4] {
         let (mut rows, id) = rows(test, &isas);
         let by_work = (2..6).map(HostId).collect();
         let candidates = Candidates { by_work, others: Vec::new(), is_bootstrapping: false };
@@ -414,10 +414,13 @@ mod tests {
         };
         let mut counts = [0; 4];
         for _ in 0..draws {
-            rows.unit_mut(id).turn =
-                Some(AuditAssignment { host: None, draw_at: cx.now, draws: 0 });
+            rows.unit_mut(id).set_audit(Some(AuditAssignment {
+                host: None,
+                draw_at: cx.now,
+                draws: 0,
+            }));
             draw_auditor(&mut rows, id, &candidates, &mut AuditDeadlines::default(), &mut cx);
-            let host = rows.unit(id).and_then(|unit| unit.turn).and_then(|audit| audit.host);
+            let host = rows.unit(id).and_then(|unit| unit.audit()).and_then(|audit| audit.host);
             let Some(HostId(host)) = host else { panic!("no auditor was drawn") };
             counts[usize::try_from(host - 2).unwrap()] += 1;
         }
@@ -429,10 +432,11 @@ mod tests {
     #[test]
     fn fraction_of_audits_goes_to_another_instruction_set() {
         const DRAWS: u32 = 64_000;
-        let counts = count_draws(Test::Audit, ["x86_64", "x86_64", "aarch64", "x86_64"], DRAWS);
+        let counts =
+            count_draws(CheckKind::Audit, ["x86_64", "x86_64", "aarch64", "x86_64"], DRAWS);
         let expected = DRAWS / 4 + DRAWS * 3 / 4 / Plan::CROSSED_PER;
         assert!(counts[2].abs_diff(expected) < 400, "{counts:?}, expected {expected}");
-        let even = count_draws(Test::Audit, ["x86_64"; 4], DRAWS);
+        let even = count_draws(CheckKind::Audit, ["x86_64"; 4], DRAWS);
         assert!(even.iter().all(|count| count.abs_diff(DRAWS / 4) < 400), "{even:?}");
     }
 
@@ -440,7 +444,7 @@ mod tests {
     #[test]
     fn only_audits_prefer_another_instruction_set() {
         let isas = ["x86_64", "x86_64", "aarch64", "x86_64"];
-        let counts = count_draws(Test::Second, isas, 64_000);
+        let counts = count_draws(CheckKind::RECHECK, isas, 64_000);
         assert!(counts[2].abs_diff(16_000) < 400, "{counts:?}");
     }
 }

@@ -63,13 +63,13 @@ impl UnitQuotas {
 pub(crate) fn load(store: &dyn Store, cx: &mut Context<'_>) -> Result<FairShareQueue, StoreError> {
     let mut jobs = store.jobs_open(JOBS_OPEN_MAX)?;
     let scientists: BTreeSet<_> = jobs.iter().map(|job| job.submitter).collect();
-    let (mut shares, mut limits) = (BTreeMap::new(), BTreeMap::new());
+    let mut shares = BTreeMap::new();
+    let mut limits = BTreeMap::new();
     for key in &scientists {
         let account = store.account(key)?;
         let wait = account.as_ref().map_or(Ok(None), |account| storage_wait(store, account))?;
         if wait.is_none() {
-            // `terms` is the scientist's quota.
-            let quota = account.map_or_else(Quota::default, |account| account.terms);
+            let quota = account.map_or_else(Quota::default, |account| account.quota());
             shares.insert(*key, quota.share);
             limits.extend(quota.units_max.map(|max| (*key, max)));
         }

@@ -122,8 +122,8 @@ pub(crate) fn start(rows: &mut Rows, id: JobId, fresh: &Fresh) -> Vec<UnitId> {
     let count = u32::try_from(fresh.units.len()).unwrap_or(u32::MAX);
     job.counts.waiting -= count;
     job.counts.open += count;
-    job.begun_ahead += fresh.out_of_order; // `begun_ahead`: units started out of order
-    job.begun_ahead -= fresh.skipped;
+    *job.started_ahead_mut() += fresh.out_of_order;
+    *job.started_ahead_mut() -= fresh.skipped;
     let started: Vec<UnitId> = fresh.units.iter().map(|index| id.unit(*index)).collect();
     started.iter().for_each(|unit| rows.create_unit(WorkUnit::new(*unit)));
     started
@@ -136,7 +136,7 @@ fn fill_in_order(
     budget: &mut AllocationBudget<'_>,
     fresh: &mut Fresh,
 ) -> Result<(), StoreError> {
-    let started_early = job.begun_ahead.saturating_add(fresh.out_of_order);
+    let started_early = job.started_ahead().saturating_add(fresh.out_of_order);
     let mut started = StartedUnits { store, job, next: None };
     let chosen: BTreeSet<u32> = fresh.units.iter().copied().collect();
     for nth in job.order_at()..job.units_total {

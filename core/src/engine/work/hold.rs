@@ -22,7 +22,7 @@ pub(crate) fn load_assigned(
     host: HostId,
 ) -> Result<Vec<UnitId>, StoreError> {
     let mut paused = Vec::new();
-    for unit in store.units_of_turn(host, DRAW_BATCH)? {
+    for unit in store.units_to_audit(host, DRAW_BATCH)? {
         rows.load_job(store, unit.id.job)?;
         if rows.job(unit.id.job).is_paused() {
             paused.push(unit.id);
@@ -36,8 +36,7 @@ pub(crate) fn load_assigned(
 pub(crate) fn postpone(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     let on_hold = rows.job(id.job).held_at.map_or(Span::ZERO, |at| cx.now.since(at));
     let draw_at = cx.now.plus(Span(on_hold.0 / HOLD_DIVISOR).clamp(DELAY_MIN, DELAY_MAX));
-    // `turn` is the unit's audit assignment.
-    if let Some(audit) = &mut rows.unit_mut(id).turn {
+    if let Some(audit) = rows.unit_mut(id).audit_mut() {
         (audit.host, audit.draw_at) = (None, draw_at);
         cx.effects.expire_at(draw_at);
     }

@@ -39,13 +39,14 @@ struct Metered {
 impl LeaseBudget {
     /// Creates the budget for a host that requests `leases` leases.
     pub(crate) fn new(host: &Host, leases: usize, cx: &Context<'_>) -> Self {
-        // `handing` is the lease sizing policy.
-        let metered = match cx.settings.handing {
+        let metered = match cx.settings.lease_sizing() {
             LeaseSizing::AsAsked => None,
             LeaseSizing::Metered => {
                 let Capacity { slots, free_slots, queued } = cx.tracker.capacity(host);
                 let queue_time = Span(PREFETCH.0.saturating_mul(slots as u64)).minus(queued);
-                let (queue_units, has_files, is_reserved) = (0, false, false);
+                let queue_units = 0;
+                let has_files = false;
+                let is_reserved = false;
                 Some(Metered { slots, free_slots, queue_time, queue_units, has_files, is_reserved })
             }
         };

@@ -103,9 +103,8 @@ impl<'a> Search<'a> {
     ) -> Result<Self, StoreError> {
         let Requester { host, availability, budget } = requester;
         let misses_max = MISSES_TOTAL_MAX / job_count.max(1);
-        // `units_of_turn` lists the audits assigned to the host.
         let mut audits =
-            store.units_of_turn(host.id, budget.leases().saturating_add(EXTRA_AUDITS))?;
+            store.units_to_audit(host.id, budget.leases().saturating_add(EXTRA_AUDITS))?;
         // If the host has since moved to a party that has a vote on the unit, the draw is repeated.
         audits.retain(|unit| unit.eligibility(&host) != Eligibility::Barred);
         Ok(Self {
@@ -133,10 +132,9 @@ impl<'a> Search<'a> {
     /// The reason to report if the search found no work.
     pub(crate) fn idle_reason(&self) -> Idle {
         if self.has_paused && self.idle_reason == Idle::NoJobs {
-            return Idle::Held; // `Held`: all jobs are paused
+            return Idle::JOBS_ON_HOLD;
         }
-        // `NotAllSeen` means that the search stopped early.
-        if self.is_truncated { Idle::NotAllSeen } else { self.idle_reason }
+        if self.is_truncated { Idle::SEARCH_INCOMPLETE } else { self.idle_reason }
     }
 
     /// Chooses units whose outputs were lost, for the host's free slots.
@@ -150,7 +148,8 @@ impl<'a> Search<'a> {
             let job = self.rows.job(id.job);
             if is_repairable(&unit, job) && may_repair(&self.host, &unit, job, cx) {
                 self.budget.consume(None);
-                let (role, may_share) = (Role::Repairer, false);
+                let role = Role::Repairer;
+                let may_share = false;
                 self.choices.push(Choice::Started { unit: *id, role, may_share });
                 self.rows.add_unit_and_hosts(self.store, unit)?;
             }
@@ -229,7 +228,9 @@ impl<'a> Search<'a> {
         cx: &mut Context<'_>,
     ) -> Result<(), StoreError> {
         self.idle_reason = Idle::NothingLeft;
-        let (store, host, misses_max) = (self.store, &self.host, self.misses_max);
+        let store = self.store;
+        let host = &self.host;
+        let misses_max = self.misses_max;
         let run = cx.estimates.run_time(job.id, job.fresh_next().unwrap_or(0), host.id);
         let needs_slot = !self.budget.fits(run) && !self.budget.is_exhausted();
         let limit = self.budget.count(run).max(needs_slot.into());
@@ -239,7 +240,7 @@ impl<'a> Search<'a> {
         self.choose_while_fitting(&job, std::mem::take(&mut ready.units), role, cx)?;
         let mut units_max = self.quotas.available(&job);
         if job.visible_counts().waiting > 0 && units_max == 0 {
-            self.idle_reason = Idle::Bounded; // `Bounded`: at the quota of started units
+            self.idle_reason = Idle::AT_QUOTA;
         }
         if units_max > 0 && !self.budget.is_full() && job.workflow.is_dependent {
             let limit = self.budget.count(run).min(units_max);
@@ -250,7 +251,8 @@ impl<'a> Search<'a> {
             self.quotas.consume(&job, self.choices.len() - old_count);
         } else if units_max > 0 && !self.budget.is_full() {
             let host = self.host.id;
-            let (leases, estimates) = (&mut self.budget, &*cx.estimates);
+            let leases = &mut self.budget;
+            let estimates = &*cx.estimates;
             let budget = AllocationBudget { leases, units_max, estimates, host };
             let fresh = fresh::find(self.store, &job, role, budget, cx.locality)?;
             self.quotas.consume(&job, fresh.count());

@@ -7,6 +7,7 @@ use rand_core::SeedableRng;
 
 use super::*;
 use crate::base::key::Signature;
+use crate::internal::{GossipReceived, NewsMessage};
 use crate::peer::SKEW_MAX;
 
 const NOW: Timestamp = Timestamp(1_700_000_000_000);
@@ -42,8 +43,8 @@ impl Swarm {
     fn dispatch(&mut self, at: u8, event: Event) {
         self.step(key(at), event);
         while let Some((from, Send { to, message })) = self.in_flight.pop_front() {
-            self.news_sent += usize::from(matches!(message, Message::Tell(_))); // `Tell`: send
-            self.step(to, Event::Heard { from, message }); // `Heard`: message received
+            self.news_sent += usize::from(matches!(message, NewsMessage(_)));
+            self.step(to, GossipReceived { from, message });
         }
     }
 
@@ -90,7 +91,8 @@ fn partitions_exchange_news_when_reconnected() {
     for (a, b) in [(0, 1), (1, 2), (2, 3), (3, 4), (5, 6), (6, 7), (7, 8), (8, 9)] {
         swarm.link(a, b);
     }
-    let (one, other) = (news(1, NOW), news(2, NOW));
+    let one = news(1, NOW);
+    let other = news(2, NOW);
     swarm.dispatch(0, Event::Found(one.clone()));
     swarm.dispatch(9, Event::Found(other.clone()));
     assert_eq!((swarm.count_informed(&one), swarm.count_informed(&other)), (5, 5));
@@ -107,7 +109,7 @@ fn unanswered_request_moves_to_the_next_neighbour() {
         assert_eq!(handle(&mut host, Event::Joined(key(number))), []);
     }
     let id = news(1, NOW).id();
-    let offer = |from| Event::Heard { from: key(from), message: Message::Offer(vec![id]) };
+    let offer = |from| GossipReceived { from: key(from), message: Message::Offer(vec![id]) };
     let request_to = |to| vec![Send { to: key(to), message: Message::Want(vec![id]) }];
     assert_eq!(handle(&mut host, offer(1)), request_to(1));
     assert_eq!(handle(&mut host, offer(1)), []);
@@ -136,7 +138,7 @@ fn a_flood_is_bounded() {
             Digest(id)
         });
         let message = Message::Offer(ids.collect());
-        host.handle(Event::Heard { from: key(1), message }, NOW, &mut rng);
+        host.handle(GossipReceived { from: key(1), message }, NOW, &mut rng);
     }
     assert_eq!(host.pending.len(), IDS_MAX);
     for blob in 0..1_000 {
@@ -147,11 +149,11 @@ fn a_flood_is_bounded() {
     // The newest items are retained, and sent once per neighbour.
     let newest = news(999, NOW.minus(Span::minutes(30)).plus(Span(999)));
     assert!(host.knows(&newest.id()));
-    let want = || Event::Heard { from: key(5), message: Message::Want(vec![newest.id()]) };
+    let want = || GossipReceived { from: key(5), message: Message::Want(vec![newest.id()]) };
     let first = host.handle(want(), NOW, &mut rng).len();
     assert!(first <= 1 && host.handle(want(), NOW, &mut rng).is_empty());
     // A host that is not a neighbour gets no response.
-    let want = Event::Heard { from: key(150), message: Message::Want(vec![newest.id()]) };
+    let want = GossipReceived { from: key(150), message: Message::Want(vec![newest.id()]) };
     assert_eq!(host.handle(want, NOW, &mut rng), []);
 }
 
@@ -159,7 +161,8 @@ fn a_flood_is_bounded() {
 fn expired_and_future_news_is_ignored() {
     let mut host = Gossip::default();
     let mut rng = ChaCha8Rng::seed_from_u64(1);
-    let (old, early) = (NOW.minus(NEWS_LIFE).minus(Span(1)), NOW.plus(SKEW_MAX).plus(Span(1)));
+    let old = NOW.minus(NEWS_LIFE).minus(Span(1));
+    let early = NOW.plus(SKEW_MAX).plus(Span(1));
     for issued_at in [old, early] {
         host.handle(Event::Found(news(1, issued_at)), NOW, &mut rng);
         assert_eq!(host.news().count(), 0);

@@ -35,12 +35,13 @@ fn addresses_must_be_sorted_unique_and_of_one_reach() {
     check(vec![address(1, 2_000), address(1, 2_000)], RecordError::Order);
     let private_address = PeerAddress::new([10, 0, 0, 1].into(), 2_000).unwrap();
     check(vec![private_address, address(1, 2_000)], RecordError::Mixed);
-    assert_eq!(record(vec![private_address]).unwrap().reach(), Reach::Site);
+    assert_eq!(record(vec![private_address]).unwrap().reach(), Reach::PRIVATE);
 }
 
 #[test]
 fn invalid_witnesses_are_rejected() {
-    let (listed, unlisted) = (address(1, 2_000), address(2, 2_000));
+    let listed = address(1, 2_000);
+    let unlisted = address(2, 2_000);
     assert!(signed(vec![witness(2, listed), witness(3, listed)]).is_ok());
     for bad in [
         vec![witness(1, listed)],

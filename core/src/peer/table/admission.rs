@@ -69,7 +69,7 @@ impl Table {
             return Err(Rejection::Own);
         }
         if record.reach() < link {
-            return Err(Rejection::TooNear);
+            return Err(Rejection::LOCAL_ADDRESS);
         }
         let name = Name { key: *record.key(), reach: record.reach() };
         let known = self.record(&name).map(SignedRecord::record);
@@ -110,7 +110,7 @@ impl Table {
         if key == self.own_key {
             return Err(Rejection::Own);
         }
-        if address.reach() == Reach::World {
+        if address.reach() == Reach::PUBLIC {
             // Otherwise any LAN host could direct dials at a third party.
             return Err(Rejection::Unvouched);
         }

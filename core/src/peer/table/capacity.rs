@@ -37,7 +37,7 @@ impl Table {
             others.filter(|(_, entry)| is_in_subnet(entry, address.subnet())).count() >= SUBNET_MAX
         };
         // Private addresses are exempt: a lab shares one subnet, and no third party can be harmed.
-        name.reach != Reach::World || !addresses.iter().any(is_full)
+        name.reach != Reach::PUBLIC || !addresses.iter().any(is_full)
     }
 
     /// Frees capacity for an entry from `source`. Returns `false` if no entry may be evicted.
@@ -78,8 +78,8 @@ impl Table {
         let subnet = dial.address.subnet();
         let in_subnet =
             |entry: &&Entry| entry.last_dial.is_some_and(|it| it.address.subnet() == subnet);
-        let has_capacity =
-            dial.name.reach != Reach::World || tried().filter(in_subnet).count() < TRIED_SUBNET_MAX;
+        let has_capacity = dial.name.reach != Reach::PUBLIC
+            || tried().filter(in_subnet).count() < TRIED_SUBNET_MAX;
         has_capacity && tried().count() < TRIED_MAX
     }
 

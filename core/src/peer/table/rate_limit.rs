@@ -30,14 +30,14 @@ impl DialLimiter {
     /// Whether the per-subnet limit allows a dial to `address` now.
     pub(super) fn allows(&self, address: &PeerAddress, now: Timestamp) -> bool {
         let last = self.subnets.get(&address.subnet());
-        address.reach() != Reach::World || last.is_none_or(|at| now.since(*at) >= SUBNET_INTERVAL)
+        address.reach() != Reach::PUBLIC || last.is_none_or(|at| now.since(*at) >= SUBNET_INTERVAL)
     }
 
     pub(super) fn record_dial(&mut self, address: &PeerAddress, now: Timestamp) {
         let from = self.spent_until.map_or(now, |until| until.max(now));
         self.spent_until = Some(from.plus(INTERVAL));
         self.subnets.retain(|_, at| now.since(*at) < SUBNET_INTERVAL);
-        if address.reach() == Reach::World {
+        if address.reach() == Reach::PUBLIC {
             self.subnets.insert(address.subnet(), now);
         }
     }

@@ -68,13 +68,13 @@ fn verified(number: u16, seq: Timestamp) -> SignedRecord {
 
 /// Inserts a record that the coordinator sent.
 fn insert(table: &mut Table, incoming: SignedRecord) -> Result<Heard, Rejection> {
-    table.insert_record(incoming, Source::Coordinator, Reach::World, NOW)
+    table.insert_record(incoming, Source::Coordinator, Reach::PUBLIC, NOW)
 }
 
 /// Adds a peer and records a successful dial, which makes it *tried*.
 fn add_tried_peer(table: &mut Table, number: u16, now: Timestamp) {
-    table.insert_record(verified(number, now), Source::Coordinator, Reach::World, now).unwrap();
-    let name = Name { key: key(number.into()), reach: Reach::World };
+    table.insert_record(verified(number, now), Source::Coordinator, Reach::PUBLIC, now).unwrap();
+    let name = Name { key: key(number.into()), reach: Reach::PUBLIC };
     table.linked(&Dial { name, address: at(number, 1) }, now);
 }
 

@@ -4,6 +4,7 @@ use super::super::address::PeerAddress;
 use super::entry::Source;
 use super::{Name, Table};
 use crate::base::time::Timestamp;
+use crate::internal::FromAnnouncement;
 
 /// How a host learned of a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,7 +38,7 @@ impl Table {
             let why = if entry.is_restored {
                 Provenance::Remembered
             } else {
-                Provenance::Told(entry.source)
+                FromAnnouncement(entry.source)
             };
             PeerInfo {
                 name: *name,

@@ -50,7 +50,7 @@ fn register_ip(tracker: &mut Tracker, peer: u8, ip: IpAddr) -> DialBacks {
 fn register_holder(tracker: &mut Tracker, number: u8) {
     let remote_ip = ip(number, 1);
     let due = register_ip(tracker, number, remote_ip);
-    let name = Name { key: key(number), reach: Reach::World };
+    let name = Name { key: key(number), reach: Reach::PUBLIC };
     for address in due.unwrap() {
         tracker.witness(&name, witness_at(OWN_KEY, address, NOW), NOW);
     }
@@ -82,7 +82,7 @@ fn dials_back_only_the_callers_ip() {
     assert_eq!(register(&mut tracker, NOW.0, NOW), Ok(vec![]));
     assert_eq!(register(&mut tracker, NOW.0 + 1, NOW), Ok(vec![]));
     // A witnessed address is dialled again after hours, and any other address after a minute.
-    let name = Name { key: key(1), reach: Reach::World };
+    let name = Name { key: key(1), reach: Reach::PUBLIC };
     tracker.witness(&name, witness_at(OWN_KEY, at(ip(1, 1), 7_777), NOW), NOW);
     let later = NOW.plus(DIAL_BACK_INTERVAL_MIN);
     assert_eq!(register(&mut tracker, NOW.0 + 1, later), Ok(vec![at(ip(1, 1), 7_778)]));
@@ -105,7 +105,11 @@ fn invalid_registrations_are_rejected() {
     let public = vec![at(ip(1, 1), 7_777)];
     check(record(2, public.clone(), NOW.0), ip(1, 1), Unregistered::Other);
     let private_address = IpAddr::from([10, 0, 0, 1]);
-    check(record(1, vec![at(private_address, 7_777)], NOW.0), ip(1, 1), Unregistered::TooNear);
+    check(
+        record(1, vec![at(private_address, 7_777)], NOW.0),
+        ip(1, 1),
+        Unregistered::LOCAL_ADDRESS,
+    );
     let old = NOW.minus(Span::hours(13)).minus(SKEW_MAX);
     let expired = RecordError::Expired(Span(Span::hours(1).0 + SKEW_MAX.0));
     check(record(1, public.clone(), old.0), ip(1, 1), expired.into());
@@ -125,7 +129,7 @@ fn seq_must_increase() {
     assert_eq!(register(moved(NOW.0)), replayed(NOW.0));
     assert!(register(moved(NOW.0 + 1)).is_ok());
     // The old address's witness does not carry over.
-    let name = Name { key: key(1), reach: Reach::World };
+    let name = Name { key: key(1), reach: Reach::PUBLIC };
     assert_eq!(tracker.record(&name).unwrap().witnesses(), []);
 }
 
@@ -140,9 +144,9 @@ fn shares_only_peers_that_it_has_reached() {
     register_holder(&mut tracker, 31);
     tracker.holders.withdraw(&BLOB, &key(31));
     // A witness by another host is ignored.
-    let name = Name { key: key(30), reach: Reach::World };
+    let name = Name { key: key(30), reach: Reach::PUBLIC };
     tracker.witness(&name, witness_at(key(2), at(remote_ip, 7_777), NOW), NOW);
-    assert_eq!(shared_keys(&tracker, Reach::World), (2..=20).map(key).collect());
+    assert_eq!(shared_keys(&tracker, Reach::PUBLIC), (2..=20).map(key).collect());
 }
 
 #[test]
@@ -150,11 +154,11 @@ fn private_records_are_shared_only_locally() {
     let mut tracker = tracker();
     let private_address = IpAddr::from([10, 0, 0, 2]);
     let due = register_ip(&mut tracker, 2, private_address);
-    let name = Name { key: key(2), reach: Reach::Site };
+    let name = Name { key: key(2), reach: Reach::PRIVATE };
     tracker.witness(&name, witness_at(OWN_KEY, due.unwrap()[0], NOW), NOW);
     tracker.claim(BLOB, key(2), private_address, NOW).unwrap();
-    assert_eq!(shared_keys(&tracker, Reach::World), BTreeSet::new());
-    assert_eq!(shared_keys(&tracker, Reach::Site), BTreeSet::from([key(2)]));
+    assert_eq!(shared_keys(&tracker, Reach::PUBLIC), BTreeSet::new());
+    assert_eq!(shared_keys(&tracker, Reach::PRIVATE), BTreeSet::from([key(2)]));
 }
 
 #[test]
@@ -178,7 +182,7 @@ fn sample_contains_only_reachable_hosts() {
     register_holder(&mut tracker, 2);
     let remote_ip = ip(30, 1);
     register_ip(&mut tracker, 30, remote_ip).unwrap();
-    let requester = Asker { key: key(1), reach: Reach::World };
+    let requester = Asker { key: key(1), reach: Reach::PUBLIC };
     let hosts = BTreeSet::from([key(1), key(2), key(30), key(31)]);
     let mut rng = ChaCha8Rng::seed_from_u64(1);
     let records = tracker.name(requester, &hosts, NOW, &mut rng);
@@ -196,13 +200,13 @@ fn departed_host_is_not_shared() {
     tracker.leave(key(3));
     assert_eq!(tracker.addresses(key(3)), BTreeSet::new());
     assert!(!tracker.is_reachable(key(3), NOW));
-    assert_eq!(shared_keys(&tracker, Reach::World), [key(2), key(4)].into());
+    assert_eq!(shared_keys(&tracker, Reach::PUBLIC), [key(2), key(4)].into());
     assert_eq!(tracker.len(), 2);
     // Registering again does not restore its blob claims.
     let remote_ip = ip(3, 1);
     let renewed = record(3, vec![at(remote_ip, 7_777)], NOW.0 + 1);
     assert_eq!(tracker.register(&key(3), renewed, remote_ip, NOW), Ok(vec![at(remote_ip, 7_777)]));
-    let name = Name { key: key(3), reach: Reach::World };
+    let name = Name { key: key(3), reach: Reach::PUBLIC };
     tracker.witness(&name, witness_at(OWN_KEY, at(remote_ip, 7_777), NOW), NOW);
-    assert_eq!(shared_keys(&tracker, Reach::World), [key(2), key(4)].into());
+    assert_eq!(shared_keys(&tracker, Reach::PUBLIC), [key(2), key(4)].into());
 }

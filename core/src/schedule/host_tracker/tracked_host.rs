@@ -119,7 +119,7 @@ impl TrackedHost {
             self.resume(now);
         }
         (self.is_connected, self.slots) = (true, presence.slots);
-        self.supports_recall = presence.gives_back;
+        self.supports_recall = presence.supports_recall();
         self.idle_slots = self.idle_slots.min(presence.slots);
         if presence.slots == 0 {
             self.stalled_since = self.stalled_since.or(Some(now));

@@ -21,8 +21,9 @@ use crate::base::id::{HostId, JobId, UnitId, VolunteerId};
 use crate::base::time::Timestamp;
 use crate::credit::ledger::{Entry, Head, Kind};
 use crate::host::Host;
+use crate::internal::{Contributor, PutHostJobStats, RecordVote};
 use crate::job::{Job, JobState};
-use crate::store::{LastIds, StoreError, Voucher, Write};
+use crate::store::{LastIds, StoreError, Write};
 use crate::unit::{UnitState, WorkUnit};
 
 type Outcome = Result<(), StoreError>;
@@ -38,9 +39,8 @@ pub fn an_empty_store_has_nothing(fixture: &mut dyn Fixture) -> Outcome {
     assert_eq!(store.next_ready_at(Timestamp(0))?, None);
     assert_eq!(store.ledger(0, 10)?, []);
     assert_eq!(store.ledger_head()?, Head::EMPTY);
-    assert_eq!(store.vouchers(JobId(1), 10)?, []); // `vouchers`: contributing hosts
-    // `units_vouched` lists the units that the host voted for.
-    assert_eq!(store.units_vouched(HostId(1), JobId(0).unit(0), 10)?, []);
+    assert_eq!(store.contributors(JobId(1), 10)?, []);
+    assert_eq!(store.units_voted_on(HostId(1), JobId(0).unit(0), 10)?, []);
     Ok(())
 }
 
@@ -49,13 +49,14 @@ pub fn every_row_is_read_back(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     let mut hosts = vec![host(1, &[]), host(2, &[7, 6])];
     hosts.extend(rows::hosts());
-    let (ada, anonymous) = (volunteer(1, Some("Ada")), volunteer(2, None));
+    let ada = volunteer(1, Some("Ada"));
+    let anonymous = volunteer(2, None);
     let mut writes: Vec<Write> = rows::jobs().into_iter().map(put_job).collect();
     writes.extend(rows::units(JobId(1)).into_iter().map(Write::PutUnit));
     writes.extend(hosts.iter().cloned().map(put_host));
     writes.extend([ada.clone(), anonymous.clone()].map(Write::PutVolunteer));
     writes.extend(invites().into_iter().map(Write::PutInvite));
-    writes.push(Write::PutPart(job_stats(1, 2))); // `PutPart`: a host's audit counts
+    writes.push(PutHostJobStats(job_stats(1, 2)));
     writes.push(Write::PutAccount(account(1)));
     store.apply(writes)?;
 
@@ -76,8 +77,8 @@ pub fn every_row_is_read_back(fixture: &mut dyn Fixture) -> Outcome {
     for invite in invites() {
         assert_eq!(store.invite(&invite.token)?, Some(invite));
     }
-    assert_eq!(store.part(JobId(1), HostId(2))?, Some(job_stats(1, 2)));
-    assert_eq!(store.part(JobId(2), HostId(1))?, None); // `part`: a host's audit counts
+    assert_eq!(store.host_job_stats(JobId(1), HostId(2))?, Some(job_stats(1, 2)));
+    assert_eq!(store.host_job_stats(JobId(2), HostId(1))?, None);
     assert_eq!(store.account(&key(1))?, Some(account(1)));
     assert_eq!((store.account(&key(2))?, store.invite(&digest(1))?), (None, None));
     Ok(())
@@ -123,20 +124,20 @@ pub fn jobs_are_paged_newest_first(fixture: &mut dyn Fixture) -> Outcome {
     Ok(())
 }
 
-/// The lists of open jobs and of jobs being cancelled (`jobs_swept`) follow state changes.
+/// The lists of open jobs and of jobs being cancelled follow state changes.
 pub fn jobs_are_found_by_state(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     let ids = |jobs: Vec<Job>| jobs.iter().map(|job| job.id.0).collect::<Vec<_>>();
     store.apply((1..6).rev().map(job).map(put_job).collect())?;
     assert_eq!(ids(store.jobs_open(3)?), [1, 2, 3]);
-    assert_eq!(ids(store.jobs_swept(3)?), [0; 0]);
+    assert_eq!(ids(store.jobs_being_swept(3)?), [0; 0]);
     let put = |state, id| put_job(Job { state, ..job(id) });
     let cancelling = JobState::Cancelling { next: 0 };
     store.apply(vec![put(cancelling, 4), put(JobState::Finished, 2), put(cancelling, 1)])?;
     assert_eq!(ids(store.jobs_open(9)?), [3, 5]);
-    assert_eq!(ids(store.jobs_swept(9)?), [1, 4]);
+    assert_eq!(ids(store.jobs_being_swept(9)?), [1, 4]);
     store.apply(vec![put(JobState::Cancelled, 1)])?;
-    assert_eq!(ids(store.jobs_swept(9)?), [4]);
+    assert_eq!(ids(store.jobs_being_swept(9)?), [4]);
     Ok(())
 }
 
@@ -147,7 +148,7 @@ pub fn deleted_jobs_are_found_by_number_only(fixture: &mut impl Fixture) -> Resu
     store.apply(vec![put_job(job(1)), put_job(job(2))])?;
     let deleting = deleted(JobState::Cancelling { next: 3 });
     store.apply(vec![put_job(deleting.clone())])?;
-    assert_eq!(store.jobs_swept(9)?, std::slice::from_ref(&deleting));
+    assert_eq!(store.jobs_being_swept(9)?, std::slice::from_ref(&deleting));
     assert_eq!(store.job(JobId(1))?, Some(deleting));
     assert_eq!(store.job_by_manifest(&job(1).manifest)?, None);
     assert_eq!(store.jobs(None, None, 9)?, [job(2)]);
@@ -159,7 +160,7 @@ pub fn deleted_jobs_are_found_by_number_only(fixture: &mut impl Fixture) -> Resu
     store.apply(writes.to_vec())?;
     assert_eq!(store.job_by_manifest(&resubmitted.manifest)?, Some(resubmitted));
     assert_eq!(store.job(JobId(1))?, Some(cancelled));
-    assert_eq!(store.jobs_swept(9)?, []);
+    assert_eq!(store.jobs_being_swept(9)?, []);
     assert_eq!(store.last_ids()?.job, 3);
     Ok(())
 }
@@ -207,9 +208,9 @@ pub fn newly_ready_units_are_counted_by_job(fixture: &mut dyn Fixture) -> Outcom
     let units = [(1, 0, 10), (1, 1, 20), (1, 2, 30), (2, 0, 20), (2, 1, 21)];
     let row = |(job, index, at)| Write::PutUnit(ready(JobId(job).unit(index), at));
     store.apply(units.map(row).to_vec())?;
-    let counts = store.units_waking(Timestamp(10), Timestamp(21))?;
+    let counts = store.units_becoming_ready(Timestamp(10), Timestamp(21))?;
     assert_eq!(counts, [(JobId(1), 1), (JobId(2), 2)]);
-    assert_eq!(store.units_waking(Timestamp(30), Timestamp(99))?, []);
+    assert_eq!(store.units_becoming_ready(Timestamp(30), Timestamp(99))?, []);
     assert_eq!(store.next_ready_at(Timestamp(0))?, Some(Timestamp(10)));
     assert_eq!(store.next_ready_at(Timestamp(10))?, Some(Timestamp(20)));
     assert_eq!(store.next_ready_at(Timestamp(30))?, None);
@@ -255,7 +256,7 @@ pub fn the_ledger_keeps_its_order(fixture: &mut dyn Fixture) -> Outcome {
     assert_eq!(store.ledger_head()?, head);
     let replicas = [5, 2, 9, 5].map(|index| JobId(1).unit(index).replica(0));
     let mut entries = replicas.map(|replica| grant(replica, u64::from(replica.unit.index) + 1));
-    entries[3].kind = Kind::TakeBack;
+    entries[3].kind = Kind::REVOCATION;
     let rows = entries.map(|entry| head.append(entry));
     store.apply(rows[..1].iter().map(|row| Write::AppendLedger(*row)).collect())?;
     assert_eq!(store.ledger_head()?, Head { rows: 1, chain: rows[0].chain });
@@ -267,7 +268,7 @@ pub fn the_ledger_keeps_its_order(fixture: &mut dyn Fixture) -> Outcome {
     Ok(())
 }
 
-/// A job's contributors (`vouchers`) exclude hosts whose credit was all revoked.
+/// A job's contributors exclude hosts whose credit was all revoked.
 pub fn contributions_are_summed_by_host(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     let mut head = Head::EMPTY;
@@ -275,29 +276,33 @@ pub fn contributions_are_summed_by_host(fixture: &mut dyn Fixture) -> Outcome {
         let entry = Entry { kind, ..grant(JobId(job).unit(index).replica(0), host) };
         Write::AppendLedger(head.append(entry))
     };
-    let (paid, revoked) = (Kind::Grant, Kind::TakeBack);
+    let paid = Kind::Grant;
+    let revoked = Kind::REVOCATION;
     store.apply(vec![row(1, 0, 7, paid), row(1, 1, 3, paid), row(2, 0, 3, paid)])?;
     store.apply(vec![row(1, 2, 7, paid), row(1, 3, 5, paid), row(1, 3, 5, revoked)])?;
-    let voucher = |host, replicas| Voucher {
+    let contributor = |host, replicas| Contributor {
         host: HostId(host),
         volunteer: VolunteerId(host + 100),
         replicas,
     };
-    assert_eq!(store.vouchers(JobId(1), 9)?, [voucher(3, 1), voucher(7, 2)]);
-    assert_eq!(store.vouchers(JobId(1), 1)?, [voucher(3, 1)]);
+    assert_eq!(store.contributors(JobId(1), 9)?, [contributor(3, 1), contributor(7, 2)]);
+    assert_eq!(store.contributors(JobId(1), 1)?, [contributor(3, 1)]);
     store.apply(vec![row(1, 0, 7, revoked), row(1, 3, 5, paid)])?;
-    assert_eq!(store.vouchers(JobId(1), 9)?, [voucher(3, 1), voucher(5, 1), voucher(7, 1)]);
+    assert_eq!(
+        store.contributors(JobId(1), 9)?,
+        [contributor(3, 1), contributor(5, 1), contributor(7, 1)]
+    );
     Ok(())
 }
 
 /// The units that a host voted for are returned in order, without duplicates.
 pub fn units_are_found_by_voter(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
-    let vote = |host, unit| Write::Vouch { host: HostId(host), unit };
+    let vote = |host, unit| RecordVote { host: HostId(host), unit };
     let selected = [JobId(1).unit(4), JobId(1).unit(u32::MAX), JobId(2).unit(0)];
     let all = selected.into_iter().rev().chain(selected).map(|unit| vote(7, unit));
     store.apply(all.chain([vote(6, JobId(1).unit(5)), vote(8, JobId(1).unit(5))]).collect())?;
-    let lookup = |from, limit| store.units_vouched(HostId(7), from, limit);
+    let lookup = |from, limit| store.units_voted_on(HostId(7), from, limit);
     assert_eq!(lookup(JobId(0).unit(0), 9)?, selected);
     assert_eq!(lookup(JobId(0).unit(0), 2)?, selected[..2]);
     assert_eq!(lookup(selected[0].after(), 9)?, selected[1..]);

@@ -12,7 +12,8 @@ use crate::base::backoff::below;
 use crate::base::id::{HostId, JobId, VolunteerId};
 use crate::base::time::Timestamp;
 use crate::credit::ledger::{Entry, Head, Kind};
-use crate::host::{Host, Standing};
+use crate::host::Host;
+use crate::internal::{AppendAuditLog, PutHostJobStats, RecordVote, TrustRecord};
 use crate::job::{Job, JobState, Settling};
 use crate::store::memory::MemoryStore;
 use crate::store::{Store, StoreError, Write};
@@ -27,12 +28,12 @@ pub(super) fn one_of_each() -> Vec<Write> {
         put_host(host(1, &[50])),
         Write::PutVolunteer(volunteer(1, Some("Ada"))),
         Write::PutAccount(account(1)),
-        Write::PutPart(rows::job_stats(1, 1)), // `PutPart`: a host's audit counts
+        PutHostJobStats(rows::job_stats(1, 1)),
         Write::AppendLedger(head.append(grant(JobId(1).unit(0).replica(0), 1))),
         disputed::put(disputed::active_dispute(JobId(1).unit(0), &[(1, 20)])),
-        Write::Vouch { host: HostId(1), unit: JobId(1).unit(0) }, // a vote for the accepted result
+        RecordVote { host: HostId(1), unit: JobId(1).unit(0) },
         Write::KeepEvidence { host: HostId(1), of: Box::new(rows::equivocation(5)) },
-        Write::KeepAct(rows::log_entry(1)), // appends to the audit log
+        AppendAuditLog(rows::log_entry(1)),
     ];
     writes.extend(rows::units(JobId(1)).into_iter().map(Write::PutUnit));
     writes.extend(workflows::writes(2));
@@ -92,11 +93,11 @@ fn random_write(head: &mut Head, rng: &mut ChaCha8Rng) -> Write {
             let unit = JobId(id).unit(rng.next_u32() % 9);
             Write::PutUnit(rows::audited_unit(unit, Some(at), below(8, rng)))
         }
-        8 => Write::PutPart(HostJobStats { audited: rng.next_u32(), ..rows::job_stats(id, at) }),
+        8 => PutHostJobStats(HostJobStats { audited: rng.next_u32(), ..rows::job_stats(id, at) }),
         9 => {
-            let standing = Standing { compared: rng.next_u32() % 3, ..Standing::default() };
+            let trust = TrustRecord { compared: rng.next_u32() % 3, ..TrustRecord::default() };
             let volunteer = VolunteerId(at);
-            put_host(Host { standing, volunteer, ..host(id, &[]) })
+            put_host(Host { standing: trust, volunteer, ..host(id, &[]) })
         }
         10 if at == 0 => {
             let evidence = Box::new(rows::equivocation(rng.next_u64()));
@@ -107,7 +108,7 @@ fn random_write(head: &mut Head, rng: &mut ChaCha8Rng) -> Write {
             let pending = [(at, below(8, rng)), (9, at)];
             disputed::put(disputed::active_dispute(JobId(id).unit(rng.next_u32() % 9), &pending))
         }
-        12 if at == 7 => Write::KeepAct(rows::log_entry(id)),
+        12 if at == 7 => AppendAuditLog(rows::log_entry(id)),
         12 => {
             // Each volunteer has a distinct name, or none.
             let (id, name) = if id > 3 { (1, "Ada") } else { (2, "Bob") };
@@ -116,10 +117,10 @@ fn random_write(head: &mut Head, rng: &mut ChaCha8Rng) -> Write {
         13 if at < 2 => Write::DropInvites { volunteer: "Ada".to_owned() },
         13 => Write::PutInvite(invites().swap_remove(usize::try_from(at % 3).unwrap_or(0))),
         14 => put_host(rows::forgotten(id, at)),
-        10 => Write::Vouch { host: HostId(id), unit: JobId(at).unit(rng.next_u32() % 9) },
+        10 => RecordVote { host: HostId(id), unit: JobId(at).unit(rng.next_u32() % 9) },
         _ => {
             // The entries need not be consistent: only the engine validates them.
-            let kinds = [Kind::Grant, Kind::TakeBack];
+            let kinds = [Kind::Grant, Kind::REVOCATION];
             let kind = kinds[(rng.next_u32() % 2) as usize];
             let entry = Entry { kind, ..grant(JobId(id).unit(0).replica(0), at + 1) };
             Write::AppendLedger(head.append(entry))
@@ -130,7 +131,7 @@ fn random_write(head: &mut Head, rng: &mut ChaCha8Rng) -> Write {
 fn assert_same_reads(a: &dyn Store, b: &dyn Store) -> Result<(), StoreError> {
     assert_eq!(a.last_ids()?, b.last_ids()?);
     assert_eq!(a.jobs_open(9)?, b.jobs_open(9)?);
-    assert_eq!(a.jobs_swept(9)?, b.jobs_swept(9)?);
+    assert_eq!(a.jobs_being_swept(9)?, b.jobs_being_swept(9)?);
     assert_eq!(a.jobs_settling(9)?, b.jobs_settling(9)?);
     assert_eq!(a.updates(7)?, b.updates(7)?);
     assert_eq!(a.next_draw_at()?, b.next_draw_at()?);
@@ -144,7 +145,7 @@ fn assert_same_reads(a: &dyn Store, b: &dyn Store) -> Result<(), StoreError> {
     assert_eq!(a.next_dispute_at()?, b.next_dispute_at()?);
     assert_eq!(a.accounts(None, 9)?, b.accounts(None, 9)?);
     assert_eq!(a.invites(None, 9)?, b.invites(None, 9)?);
-    assert_eq!(a.acts(None, 9)?, b.acts(None, 9)?); // `acts`: audit log entries
+    assert_eq!(a.audit_log(None, 9)?, b.audit_log(None, 9)?);
     assert_eq!(a.stored_bytes(&job(1).submitter)?, b.stored_bytes(&job(1).submitter)?);
     for name in ["Ada", "Bob"] {
         assert_eq!(a.volunteer_by_name(name)?, b.volunteer_by_name(name)?);
@@ -153,7 +154,8 @@ fn assert_same_reads(a: &dyn Store, b: &dyn Store) -> Result<(), StoreError> {
         assert_eq!(a.invite(&invite.token)?, b.invite(&invite.token)?);
     }
     for id in 0..12 {
-        let (job, at) = (JobId(id), Timestamp(id));
+        let job = JobId(id);
+        let at = Timestamp(id);
         assert_eq!(a.job(job)?, b.job(job)?);
         assert_eq!(a.units(job, 0, 99)?, b.units(job, 0, 99)?);
         assert_eq!(
@@ -162,17 +164,16 @@ fn assert_same_reads(a: &dyn Store, b: &dyn Store) -> Result<(), StoreError> {
         );
         assert_eq!(a.links(job)?, b.links(job)?);
         assert_eq!(a.units_released(job, 1)?, b.units_released(job, 1)?);
-        assert_eq!(a.vouchers(job, 4)?, b.vouchers(job, 4)?); // `vouchers`: contributing hosts
-        assert_eq!(a.units_waking(at, Timestamp(7))?, b.units_waking(at, Timestamp(7))?);
+        assert_eq!(a.contributors(job, 4)?, b.contributors(job, 4)?);
+        let becoming_ready = |store: &dyn Store| store.units_becoming_ready(at, Timestamp(7));
+        assert_eq!(becoming_ready(a)?, becoming_ready(b)?);
         assert_eq!(a.next_ready_at(at)?, b.next_ready_at(at)?);
         assert_eq!(a.host(HostId(id))?, b.host(HostId(id))?);
         assert_eq!(a.hosts_of(VolunteerId(id), 2)?, b.hosts_of(VolunteerId(id), 2)?);
-        // `units_of_turn` lists the audits assigned to the host.
-        assert_eq!(a.units_of_turn(HostId(id), 3)?, b.units_of_turn(HostId(id), 3)?);
-        assert_eq!(a.turns_of(HostId(id), 3)?, b.turns_of(HostId(id), 3)?);
-        assert_eq!(a.parts(job, HostId(2), 3)?, b.parts(job, HostId(2), 3)?);
-        // `parties_of_standing` counts the independent trusted parties.
-        let trusted = |store: &dyn Store| store.parties_of_standing(2, at, 2);
+        assert_eq!(a.units_to_audit(HostId(id), 3)?, b.units_to_audit(HostId(id), 3)?);
+        assert_eq!(a.audit_count(HostId(id), 3)?, b.audit_count(HostId(id), 3)?);
+        assert_eq!(a.job_stats(job, HostId(2), 3)?, b.job_stats(job, HostId(2), 3)?);
+        let trusted = |store: &dyn Store| store.trusted_party_count(2, at, 2);
         assert_eq!(trusted(a)?, trusted(b)?);
         let drawn = |store: &dyn Store| {
             let mut drawn = store.units_to_draw(at, 99)?;
@@ -181,11 +182,10 @@ fn assert_same_reads(a: &dyn Store, b: &dyn Store) -> Result<(), StoreError> {
         };
         assert_eq!(drawn(a)?, drawn(b)?);
         assert_eq!(a.dispute(job.unit(0))?, b.dispute(job.unit(0))?);
-        // `disputes_calling` lists the disputes that have a question for the host.
-        assert_eq!(a.disputes_calling(HostId(id), 3)?, b.disputes_calling(HostId(id), 3)?);
+        assert_eq!(a.disputes_asking(HostId(id), 3)?, b.disputes_asking(HostId(id), 3)?);
         assert_eq!(a.disputes_due(at, 99)?, b.disputes_due(at, 99)?);
         assert_eq!(a.evidence(HostId(id))?, b.evidence(HostId(id))?);
-        let votes = |store: &dyn Store| store.units_vouched(HostId(id), JobId(3).unit(4), 5);
+        let votes = |store: &dyn Store| store.units_voted_on(HostId(id), JobId(3).unit(4), 5);
         assert_eq!(votes(a)?, votes(b)?);
         assert_eq!(a.host_by_key(&key(id))?, b.host_by_key(&key(id))?);
         assert_eq!(a.job_by_manifest(&digest(id))?, b.job_by_manifest(&digest(id))?);

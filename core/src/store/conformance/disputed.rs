@@ -11,10 +11,11 @@ use super::rows::digest;
 use crate::base::id::{HostId, JobId, UnitId, VolunteerId};
 use crate::base::limits::QUESTIONS_FROM;
 use crate::base::time::Timestamp;
+use crate::internal::ActiveDispute;
 use crate::store::{StoreError, Write};
 use crate::trust::bisect::{Bisection, Claim, Finding, Moment};
 use crate::trust::statement::Class;
-use crate::unit::dispute::{Dispute, Ended, Party, Question, Stage, UnderWay};
+use crate::unit::dispute::{Dispute, Ended, Party, Question, Stage};
 use crate::unit::replica::CheckpointRef;
 
 type Outcome = Result<(), StoreError>;
@@ -32,7 +33,7 @@ pub fn active_dispute(unit: UnitId, pending: &[(u64, u64)]) -> Dispute {
     let error = Class::Error { error: digest(2), work: 3 };
     let claims = [
         Claim { class: outputs, ended_by: u64::MAX, told: Some((7, digest(3))) },
-        Claim { class: error, ended_by: 9, told: None }, // `told`: a state reported earlier
+        Claim { class: error, ended_by: 9, told: None },
     ];
     let question = |number: u16, host: u64, stage| Question {
         number: QUESTIONS_FROM + number,
@@ -51,7 +52,7 @@ pub fn active_dispute(unit: UnitId, pending: &[(u64, u64)]) -> Dispute {
     questions.extend((400..).zip(pending).map(|(number, (host, until))| {
         question(number, *host, Stage::Called { until: Timestamp(*until) })
     }));
-    let active = UnderWay {
+    let active = ActiveDispute {
         parties: [
             Party { replica: 300, host: HostId(60), state: Some(state(6)) },
             Party { replica: 1, host: HostId(1 << 40), state: None },
@@ -61,7 +62,7 @@ pub fn active_dispute(unit: UnitId, pending: &[(u64, u64)]) -> Dispute {
             agreed_at: 4,
             agreed: Some(digest(8)),
             differ_at: 1 << 40,
-            said: [Some(Moment::Ended(outputs)), None], // `said`: each party's response
+            said: [Some(Moment::Ended(outputs)), None],
         },
         rounds: 300,
         until: Timestamp(1_000),
@@ -81,9 +82,14 @@ fn past_disputes() -> Vec<Ended> {
         judges: judges.iter().map(|host| HostId(*host)).collect(),
         ended_at: Timestamp(1_700_000_001_000),
     };
-    let (stands, silent) = (Finding::Stands, Finding::Silent); // `Stands`: not proved wrong
-    let (refuted, contradicted) = (Finding::Refuted, Finding::Contradicted);
-    vec![past_dispute([stands, silent], &[]), past_dispute([refuted, contradicted], &[1, 1 << 40])]
+    let unrefuted = Finding::NOT_REFUTED;
+    let silent = Finding::TIMED_OUT;
+    let refuted = Finding::Refuted;
+    let contradicted = Finding::Contradicted;
+    vec![
+        past_dispute([unrefuted, silent], &[]),
+        past_dispute([refuted, contradicted], &[1, 1 << 40]),
+    ]
 }
 
 pub(super) fn put(dispute: Dispute) -> Write {
@@ -121,18 +127,18 @@ pub fn questions_are_found_by_host_and_time(fixture: &mut dyn Fixture) -> Outcom
         ended_dispute(at(3)),
     ];
     store.apply(disputes.map(put).to_vec())?;
-    // `disputes_calling` lists the disputes that have a question for the host.
-    assert_eq!(store.disputes_calling(HostId(5), 9)?, [at(0), at(2)]);
-    assert_eq!(store.disputes_calling(HostId(5), 1)?, [at(0)]);
-    assert_eq!(store.disputes_calling(HostId(6), 9)?, [at(0)]);
-    assert_eq!(store.disputes_calling(HostId(50), 9)?, [], "already leased");
+    assert_eq!(store.disputes_asking(HostId(5), 9)?, [at(0), at(2)]);
+    assert_eq!(store.disputes_asking(HostId(5), 1)?, [at(0)]);
+    assert_eq!(store.disputes_asking(HostId(6), 9)?, [at(0)]);
+    assert_eq!(store.disputes_asking(HostId(50), 9)?, [], "already leased");
     assert_eq!(store.disputes_due(Timestamp(19), 9)?, [] as [UnitId; 0]);
     assert_eq!(store.disputes_due(Timestamp(30), 9)?, [at(2), at(0)]);
     assert_eq!(store.disputes_due(Timestamp(1_000), 9)?, [at(2), at(0), at(1)]);
     assert_eq!(store.next_dispute_at()?, Some(Timestamp(20)));
-    let (first, last) = (active_dispute(at(0), &[(6, 50)]), active_dispute(at(3), &[(5, 60)]));
+    let first = active_dispute(at(0), &[(6, 50)]);
+    let last = active_dispute(at(3), &[(5, 60)]);
     store.apply([first, ended_dispute(at(2)), last].map(put).to_vec())?;
-    assert_eq!(store.disputes_calling(HostId(5), 9)?, [at(3)]);
+    assert_eq!(store.disputes_asking(HostId(5), 9)?, [at(3)]);
     assert_eq!(store.next_dispute_at()?, Some(Timestamp(50)));
     assert_eq!(store.disputes_due(Timestamp(99), 1)?, [at(0)]);
     Ok(())

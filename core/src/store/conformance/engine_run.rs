@@ -141,7 +141,7 @@ impl Harness<'_> {
             host,
             count,
             block,
-            outlook: AvailabilityForecast::ALWAYS, // availability forecast
+            outlook: AvailabilityForecast::ALWAYS,
         }))?;
         let Reply::Leased(leased) = reply else { panic!("{reply:?}") };
         Ok(leased.leases)

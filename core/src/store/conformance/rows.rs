@@ -11,7 +11,6 @@ pub use {
 use crate::account::Account;
 use crate::account::invite::{Invite, Role};
 use crate::account::quota::Quota;
-use crate::account::rank::Rank;
 use crate::api::audit_log::AuditLogEntry;
 use crate::base::address_block::AddressBlock;
 use crate::base::digest::Digest;
@@ -23,7 +22,8 @@ use crate::credit::ledger::{Entry, Kind as LedgerKind};
 use crate::host::errors::{Backoff, HostErrors};
 use crate::host::lease::Lease;
 use crate::host::volunteer::Volunteer;
-use crate::host::{Counters, Decided, Host, HostState, Reopening, Standing};
+use crate::host::{Counters, Decided, Host, HostState, Reopening};
+use crate::internal::{AdminRole, CheckKind, TrustRecord};
 use crate::job::file_axis::FileAxis;
 use crate::job::order::Order;
 use crate::job::policy::Policy;
@@ -35,7 +35,7 @@ use crate::job::workflow::WorkflowState;
 use crate::job::{Counts, Expiry, Job, JobState, ReuseCursor, Settling, Tally};
 use crate::store::Write;
 use crate::trust::Confidence;
-use crate::trust::job_stats::{HostJobStats, Test};
+use crate::trust::job_stats::HostJobStats;
 use crate::trust::statement::{Class, Equivocation, Path, Proof, SignedStatement, Statement};
 use crate::unit::replica::{CheckpointRef, Failure, Output, Replica, ReplicaState, Usage, Verdict};
 use crate::unit::{AuditAssignment, FailReason, UnitState, WorkUnit};
@@ -75,7 +75,7 @@ pub fn job(id: u64) -> Job {
         shape: Shape::new([50, 20_000]),
         order: Order(None),
         file_axis: Some(FileAxis { stride: 50, files: 20_000 }),
-        begun_ahead: 0, // units started out of order
+        begun_ahead: 0,
         parts: 0,
         state: JobState::Open,
         counts: Counts {
@@ -150,15 +150,15 @@ pub fn replica(number: u16) -> Replica {
         host: HostId(10 + u64::from(number)),
         volunteer: VolunteerId(20 + u64::from(number)),
         block: Some(AddressBlock::V4([198, 51, number.to_le_bytes()[0]])),
-        life: 0,        // trust epoch
-        is_voice: true, // counts as a vote
+        life: 0,
+        is_voice: true,
         is_overtaken: false,
         chain: number,
         lineage: Vec::new(),
         leased_at: Timestamp(1_700_000_000_100),
         resumed_from: None,
         checkpoint: None,
-        sealed: (number == 3).then(|| Box::new(digest(33))), // `sealed`: commitment hash
+        sealed: (number == 3).then(|| Box::new(digest(33))),
         is_paid: false,
         signed: None,
         failure: None,
@@ -183,7 +183,7 @@ pub fn ready(id: UnitId, ready_at: u64) -> WorkUnit {
 pub fn audited_unit(id: UnitId, host: Option<u64>, draw_at: u64) -> WorkUnit {
     let audit =
         AuditAssignment { host: host.map(HostId), draw_at: Timestamp(draw_at), draws: 70_000 };
-    WorkUnit { turn: Some(audit), ..unit(id) } // `turn`: audit assignment
+    WorkUnit { turn: Some(audit), ..unit(id) }
 }
 
 /// A unit in each state, one of them with a replica in each state.
@@ -201,10 +201,13 @@ pub fn units(job: JobId) -> Vec<WorkUnit> {
             reused_from: Some(JobId(77).unit(5)),
             ..unit(job.unit(2))
         },
-        WorkUnit { test: Test::Second, ..audited_unit(job.unit(7), Some(3), 1_700_000_000_201) },
-        WorkUnit { test: Test::Audit, ..audited_unit(job.unit(8), None, 1_700_000_000_202) },
-        WorkUnit { test: Test::Vote, raised: Some(Box::new(RAISED)), ..unit(job.unit(9)) },
-        WorkUnit { test: Test::Sample, ..unit(job.unit(10)) },
+        WorkUnit {
+            test: CheckKind::RECHECK,
+            ..audited_unit(job.unit(7), Some(3), 1_700_000_000_201)
+        },
+        WorkUnit { test: CheckKind::Audit, ..audited_unit(job.unit(8), None, 1_700_000_000_202) },
+        WorkUnit { test: CheckKind::Vote, raised: Some(Box::new(RAISED)), ..unit(job.unit(9)) },
+        WorkUnit { test: CheckKind::Sample, ..unit(job.unit(10)) },
         failed(3, FailReason::App { message: message.clone() }),
         failed(6, FailReason::Limit { message: message.clone() }),
         failed(4, FailReason::TooManyTries { replicas: 300, message }),
@@ -229,7 +232,8 @@ fn replicas() -> Vec<Replica> {
         usage,
         verdict: Verdict::Valid,
     };
-    let (error, message) = (digest(7), "unreachable".to_owned());
+    let error = digest(7);
+    let message = "unreachable".to_owned();
     let app_error = |verdict| ReplicaState::AppError {
         error,
         message: message.clone(),
@@ -262,7 +266,8 @@ fn replicas() -> Vec<Replica> {
     if let Some(last) = all.last_mut() {
         last.chain = 5;
         last.is_paid = true;
-        (last.life, last.is_voice) = (70_000, false);
+        last.set_epoch(70_000);
+        last.set_has_vote(false);
         last.signed = Some(Box::new(proof(3)));
         last.lineage = vec![VolunteerId(25), VolunteerId(1 << 40)];
         last.resumed_from = checkpoint.map(Box::new);
@@ -317,7 +322,7 @@ pub fn host(id: u64, deadlines: &[u64]) -> Host {
             applies_raised_limits: id % 2 == 1,
         }),
         state: HostState::Active,
-        standing: Standing { life: 5, compared: 6, strikes: 7, pardoned: 4 },
+        standing: TrustRecord { life: 5, compared: 6, strikes: 7, pardoned: 4 },
         reopening: None,
         counters: Counters { valid: 1, invalid: 2, error: 3, expired: 4 },
         errors: (id % 2 == 1).then(|| Box::new(errors())),
@@ -354,7 +359,8 @@ fn revoked() -> Decided {
 pub fn hosts() -> Vec<Host> {
     let suspended_at = Timestamp(1_700_000_000_900);
     let suspended = |until, unit| HostState::Suspended { suspended_at, until, unit };
-    let (until, unit) = (Some(Timestamp(1_800_000_000_000)), Some(JobId(4).unit(5)));
+    let until = Some(Timestamp(1_800_000_000_000));
+    let unit = Some(JobId(4).unit(5));
     let reopening = Some(Box::new(Reopening { since: suspended_at, from: JobId(0).unit(0) }));
     vec![
         host(40, &[]),
@@ -377,7 +383,6 @@ pub fn forgotten(id: u64, volunteer: u64) -> Host {
 /// A host's audit counts in a job.
 #[must_use]
 pub fn job_stats(job: u64, host: u64) -> HostJobStats {
-    // `believed` counts the host's accepted results.
     HostJobStats { job: JobId(job), host: HostId(host), believed: u32::MAX, sampled: 7, audited: 9 }
 }
 
@@ -414,8 +419,7 @@ pub fn account(number: u64) -> Account {
         units_max: Some(u32::MAX),
         stored_bytes_max: Some(1 << 40),
     };
-    // `Look` is the read-only role, and `Own` the owner role.
-    let ranks = [None, Some(Rank::Look), Some(Rank::Operate), Some(Rank::Own)];
+    let ranks = [None, Some(AdminRole::VIEWER), Some(AdminRole::OPERATOR), Some(AdminRole::OWNER)];
     Account {
         key: key(number),
         name: format!("Scientist {number}"),

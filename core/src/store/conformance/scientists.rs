@@ -7,6 +7,7 @@ use super::Fixture;
 use super::rows::{account, invites, job, key, log_entry};
 use crate::account::Account;
 use crate::account::quota::Quota;
+use crate::internal::AppendAuditLog;
 use crate::job::{Job, JobState};
 use crate::store::{StoreError, Write};
 
@@ -17,7 +18,7 @@ pub fn accounts_are_paged_by_key(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     assert_eq!(store.accounts(None, 9)?, []);
     let mut all: Vec<Account> = (1..6).map(account).collect();
-    all[3].terms = Quota::default(); // `terms`: the quota
+    all[3].set_quota(Quota::default());
     store.apply(all.iter().cloned().map(Write::PutAccount).collect())?;
     all.sort_by_key(|account| account.key);
     assert_eq!(store.accounts(None, 9)?, all);
@@ -42,10 +43,10 @@ pub fn invites_are_paged(fixture: &mut dyn Fixture) -> Outcome {
 /// The audit log (whose entries are `act`s) is paged newest first.
 pub fn audit_log_is_paged_newest_first(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
-    store.apply((1..5).map(|number| Write::KeepAct(log_entry(number))).collect())?;
-    assert_eq!(store.last_ids()?.act, 4);
-    assert_eq!(store.acts(None, 2)?, [log_entry(4), log_entry(3)]); // `acts`: audit log entries
-    assert_eq!(store.acts(Some(3), 9)?, [log_entry(2), log_entry(1)]);
+    store.apply((1..5).map(|number| AppendAuditLog(log_entry(number))).collect())?;
+    assert_eq!(store.last_ids()?.audit_log_entry(), 4);
+    assert_eq!(store.audit_log(None, 2)?, [log_entry(4), log_entry(3)]);
+    assert_eq!(store.audit_log(Some(3), 9)?, [log_entry(2), log_entry(1)]);
     Ok(())
 }
 

@@ -6,10 +6,11 @@ use super::violation::{Violation, broken, ensure};
 use crate::base::id::HostId;
 use crate::base::limits::{DISPUTES_MAX, JUDGES_MAX, QUESTION_TRIES_MAX, QUESTIONS_FROM};
 use crate::host::Host;
+use crate::internal::ActiveDispute;
 use crate::job::Job;
 use crate::job::requirement::Kind;
 use crate::trust::bisect::Next;
-use crate::unit::dispute::{Dispute, UnderWay};
+use crate::unit::dispute::Dispute;
 use crate::unit::replica::Replica;
 use crate::unit::{UnitState, WorkUnit};
 
@@ -30,7 +31,7 @@ pub(super) fn check(
     let Some(active) = &dispute.under_way else { return Ok(()) };
     let is_open = unit.state == UnitState::Open;
     ensure!(is_open, "unit {id} has ended and is disputed")?;
-    let needs_replica = unit.ready_at.is_some() || unit.turn.is_some(); // `turn`: audit assignment
+    let needs_replica = unit.ready_at.is_some() || unit.audit().is_some();
     ensure!(!needs_replica, "unit {id} is disputed and needs a replica")?;
     ensure!(active.rounds <= ROUNDS_MAX, "unit {id}: too many rounds")?;
     let has_interval = active.bisection.agreed_at < active.bisection.differ_at;
@@ -40,11 +41,10 @@ pub(super) fn check(
 }
 
 /// Each party is a voting replica whose result matches its claim.
-fn check_parties(active: &UnderWay, unit: &WorkUnit) -> Result<(), Violation> {
+fn check_parties(active: &ActiveDispute, unit: &WorkUnit) -> Result<(), Violation> {
     for (party, claim) in active.parties.iter().zip(&active.bisection.claims) {
         let replica = unit.replica(party.replica);
-        // `is_voice` is set if the replica counts as a vote.
-        let matches_host = replica.is_some_and(|it| it.host == party.host && it.is_voice);
+        let matches_host = replica.is_some_and(|it| it.host == party.host && it.has_vote());
         let is_claimed = replica.and_then(Replica::class) == Some(claim.class);
         ensure!(matches_host && is_claimed, "unit {}: invalid dispute party", unit.id)?;
     }
@@ -55,7 +55,7 @@ fn check_parties(active: &UnderWay, unit: &WorkUnit) -> Result<(), Violation> {
 /// response or a draw must be outstanding.
 fn check_questions(
     dispute: &Dispute,
-    active: &UnderWay,
+    active: &ActiveDispute,
     unit: &WorkUnit,
     hosts: &BTreeMap<HostId, Host>,
 ) -> Result<(), Violation> {

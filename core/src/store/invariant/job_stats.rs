@@ -11,8 +11,8 @@ use crate::trust::Plan;
 use crate::trust::job_stats::HostJobStats;
 use crate::unit::WorkUnit;
 
-/// In a job with a confidence, each host's counts match the units attributed to it, and `job.parts`
-/// is the number of such hosts. A finished job has no outstanding audits.
+/// In a job with a confidence, each host's counts match the units attributed to it, and the job
+/// counts such hosts. A finished job has no outstanding audits.
 pub(super) fn check(
     store: &dyn Store,
     units: &[WorkUnit],
@@ -24,16 +24,19 @@ pub(super) fn check(
         for unit in units.iter().filter(|unit| unit.id.job == *id) {
             let Some(host) = unit.attributed_host() else { continue };
             let stats = derived.entry(host).or_insert_with(|| HostJobStats::new(*id, host));
-            *stats = stats.with(unit.test);
+            *stats = stats.with(unit.check());
         }
-        let rows = store.parts(*id, HostId(0), PAGE_MAX)?;
-        // `believed` counts the host's accepted results.
+        let rows = store.job_stats(*id, HostId(0), PAGE_MAX)?;
         let stored: Vec<HostJobStats> =
-            rows.into_iter().filter(|stats| stats.believed > 0).collect();
+            rows.into_iter().filter(|stats| stats.accepted() > 0).collect();
         let derived: Vec<HostJobStats> = derived.into_values().collect();
         ensure!(stored == derived, "job {id}: stored {stored:?}, derived {derived:?}")?;
         let hosts = derived.len();
-        ensure!(job.parts as usize == hosts, "job {id}: {} hosts, not {hosts}", job.parts)?;
+        ensure!(
+            job.hosts_with_results() as usize == hosts,
+            "job {id}: {} hosts, not {hosts}",
+            job.hosts_with_results()
+        )?;
         let plan = Plan::new(confidence);
         let owes = |stats: &HostJobStats| plan.audits_owed(stats) > 0;
         let is_settled = job.state != JobState::Finished || !derived.iter().any(owes);

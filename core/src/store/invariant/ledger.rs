@@ -39,7 +39,8 @@ pub(super) fn check(store: &dyn Store, snapshot: &Snapshot) -> Result<(), Violat
 }
 
 fn read(store: &dyn Store) -> Result<Grants, Violation> {
-    let (mut grants, mut head) = (Grants::new(), Head::EMPTY);
+    let mut grants = Grants::new();
+    let mut head = Head::EMPTY;
     loop {
         let page = store.ledger(head.rows, PAGE_MAX)?;
         for row in &page {
@@ -58,11 +59,11 @@ fn apply(grants: &mut Grants, entry: &Entry) -> Result<(), Violation> {
     let Entry { kind, replica, host, amount, .. } = *entry;
     let before = match kind {
         Kind::Grant => grants.insert(replica, (host, amount)),
-        Kind::TakeBack => grants.remove(&replica),
+        Kind::REVOCATION => grants.remove(&replica),
     };
     let expected = match kind {
         Kind::Grant => None,
-        Kind::TakeBack => Some((host, amount)),
+        Kind::REVOCATION => Some((host, amount)),
     };
     ensure!(before == expected, "ledger: {kind} for {replica} after {before:?}")
 }

@@ -1,6 +1,6 @@
 //! Invariants of one unit, and of its changes over time. A host is *caught* once a wrong result has
-//! ended its epoch (`life`). A *chain* is a sequence of replicas that resume from each other's
-//! checkpoints, and has one vote. A unit's `turn` is its audit assignment.
+//! ended its epoch. A *chain* is a sequence of replicas that resume from each other's checkpoints,
+//! and has one vote.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,8 +9,8 @@ use crate::base::id::{HostId, VolunteerId};
 use crate::base::limits::REPLICAS_MAX;
 use crate::credit::{self, MicroCredits};
 use crate::host::Host;
+use crate::internal::CheckKind;
 use crate::job::{Job, JobState};
-use crate::trust::job_stats::Test;
 use crate::unit::dispute::Dispute;
 use crate::unit::replica::{Replica, ReplicaState, Verdict};
 use crate::unit::validate::{Agreement, Rule, agreement};
@@ -47,7 +47,8 @@ fn check_tries(unit: &WorkUnit, job: &Job) -> Result<(), Violation> {
 /// No volunteer and no address block has contributed to two chains that have a vote or may get one.
 fn check_volunteers(unit: &WorkUnit) -> Result<(), Violation> {
     let live: BTreeSet<u16> = unit.voters().filter(|it| !it.is_lost()).map(|it| it.chain).collect();
-    let (mut volunteers, mut blocks) = (BTreeMap::<VolunteerId, u16>::new(), BTreeMap::new());
+    let mut volunteers = BTreeMap::<VolunteerId, u16>::new();
+    let mut blocks = BTreeMap::new();
     for replica in unit.attempts().filter(|replica| live.contains(&replica.chain)) {
         if let Some(block) = replica.block {
             let chain = *blocks.entry(block).or_insert(replica.chain);
@@ -117,9 +118,10 @@ fn check_state(
 /// the coordinator chose confirms it.
 fn check_self_assigned(unit: &WorkUnit, valid: &[&Replica]) -> Result<(), Violation> {
     let mut later = unit.replicas.iter().skip(1);
-    let is_first = later.all(|replica| replica.sealed.is_none()); // `sealed`: commitment hash
+    let is_first = later.all(|replica| replica.commitment().is_none());
     ensure!(is_first, "unit {}: a later replica is self-assigned", unit.id)?;
-    let is_confirmed = valid.is_empty() || valid.iter().any(|replica| replica.sealed.is_none());
+    let is_confirmed =
+        valid.is_empty() || valid.iter().any(|replica| replica.commitment().is_none());
     ensure!(is_confirmed, "unit {}: unconfirmed self-assigned result", unit.id)
 }
 
@@ -146,9 +148,8 @@ pub(super) fn check_voters(
         return Ok(());
     }
     let is_accepted = untainted_chains(unit, hosts).len() >= Rule::of(&job.policy).votes_min(unit);
-    // `is_voice` is set if the replica counts as a vote.
     let is_paid_while_caught =
-        |r: &Replica| r.is_paid && r.is_voice && !is_current_epoch(r, hosts) && pay(r, job).0 > 0;
+        |r: &Replica| r.is_paid && r.has_vote() && !is_current_epoch(r, hosts) && pay(r, job).0 > 0;
     // In a workflow, earlier replicas may have been confirmed for other inputs.
     let is_in_workflow = job.workflow.is_dependent || job.has_dependents();
     let replicas = if is_in_workflow { unit.current() } else { &unit.replicas };
@@ -190,7 +191,7 @@ pub(super) fn pay(replica: &Replica, job: &Job) -> MicroCredits {
 
 /// Whether the replica was leased in its host's current epoch.
 fn is_current_epoch(replica: &Replica, hosts: &BTreeMap<HostId, Host>) -> bool {
-    hosts.get(&replica.host).is_some_and(|host| host.standing.life == replica.life)
+    hosts.get(&replica.host).is_some_and(|host| host.epoch() == replica.epoch())
 }
 
 /// A unit is ready only if it is open and may have more replicas, and an open unit always makes
@@ -204,8 +205,8 @@ fn check_ready(
 ) -> Result<(), Violation> {
     let id = unit.id;
     let is_open = unit.state == UnitState::Open;
-    let is_ready = unit.ready_at.is_some() || unit.turn.is_some();
-    let is_exclusive = unit.ready_at.is_none() || unit.turn.is_none();
+    let is_ready = unit.ready_at.is_some() || unit.audit().is_some();
+    let is_exclusive = unit.ready_at.is_none() || unit.audit().is_none();
     ensure!(is_exclusive, "unit {id} is both ready and reserved")?;
     ensure!(is_open || !is_ready, "unit {id} has ended and is ready")?;
     if !is_open {
@@ -252,7 +253,7 @@ pub(super) fn check_step(
     // A retried unit may have been cancelled before it was leased again.
     let is_retried = new.first > old.first || new.current().is_empty();
     // A random check or a contradiction by a host on probation reopened the unit.
-    let is_tested = new.test != old.test && new.test != Test::None;
+    let is_tested = new.check() != old.check() && new.check() != CheckKind::None;
     let may_restart = job.workflow.is_dependent
         || !old.discarded().is_empty()
         || job.workflow.temporary_until > 0;

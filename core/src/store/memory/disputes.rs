@@ -21,13 +21,12 @@ impl Disputes {
         let unit = dispute.unit;
         if let Some(old) = self.rows.get(&unit) {
             old.due_at().map(|at| self.by_due_at.remove(&(at, unit)));
-            // `called` lists the hosts that have yet to lease their question.
-            for host in old.called() {
+            for host in old.notified_hosts() {
                 self.by_host.remove(&(host, unit));
             }
         }
         self.by_due_at.extend(dispute.due_at().map(|at| (at, unit)));
-        self.by_host.extend(dispute.called().map(|host| (host, unit)));
+        self.by_host.extend(dispute.notified_hosts().map(|host| (host, unit)));
         self.rows.insert(unit, dispute);
     }
 

@@ -1,6 +1,4 @@
-//! Implements [`Store`], which documents each method, on the in-memory rows and indexes. In its
-//! names, a `turn` is an audit assignment, a `part` is a host's audit counts in a job, a `voucher`
-//! is a job's contributor, an `act` is an audit log entry, and `standing` means trusted.
+//! Implements [`Store`], which documents each method, on the in-memory rows and indexes.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -17,10 +15,11 @@ use crate::base::time::Timestamp;
 use crate::credit::ledger::{Head, Kind, LedgerRow};
 use crate::host::Host;
 use crate::host::volunteer::Volunteer;
+use crate::internal::Contributor;
 use crate::job::Job;
 use crate::job::result_index::IndexEntry;
 use crate::job::workflow::{Links, Update};
-use crate::store::{LastIds, Store, StoreError, Voucher, Write};
+use crate::store::{LastIds, Store, StoreError, Write};
 use crate::trust::job_stats::HostJobStats;
 use crate::trust::statement::Equivocation;
 use crate::unit::WorkUnit;
@@ -86,7 +85,7 @@ impl Store for MemoryStore {
     }
 
     fn jobs_swept(&self, limit: usize) -> Result<Vec<Job>, StoreError> {
-        Ok(self.all_jobs(&self.jobs_swept, limit))
+        Ok(self.all_jobs(&self.jobs_being_swept, limit))
     }
 
     fn links(&self, job: JobId) -> Result<Option<Arc<Links>>, StoreError> {
@@ -152,7 +151,6 @@ impl Store for MemoryStore {
         Ok(units.next().map(|(ready_at, _)| *ready_at))
     }
 
-    // `units_of_turn` lists the audits assigned to the host.
     fn units_of_turn(&self, host: HostId, limit: usize) -> Result<Vec<WorkUnit>, StoreError> {
         let units = self.assigned_units(host).filter_map(|unit| self.units.get(&unit)).take(limit);
         Ok(units.map(|unit| WorkUnit::clone(unit)).collect())
@@ -171,7 +169,6 @@ impl Store for MemoryStore {
         Ok(self.units_by_draw_at.first().map(|(at, _)| *at))
     }
 
-    // `units_vouched` lists the units that the host voted for.
     fn units_vouched(
         &self,
         host: HostId,
@@ -191,7 +188,6 @@ impl Store for MemoryStore {
         Ok(self.disputes.page(after, limit))
     }
 
-    // `disputes_calling` lists the disputes that have a question for the host.
     fn disputes_calling(&self, host: HostId, limit: usize) -> Result<Vec<UnitId>, StoreError> {
         Ok(self.disputes.awaiting(host, limit))
     }
@@ -240,7 +236,6 @@ impl Store for MemoryStore {
         Ok(self.hosts_by_deadline_at.first().map(|(at, _)| *at))
     }
 
-    // `parties_of_standing` counts the independent trusted parties.
     fn parties_of_standing(
         &self,
         compared_min: u32,
@@ -328,18 +323,18 @@ impl Store for MemoryStore {
         Ok(self.ledger.iter().skip(skip).take(limit).copied().collect())
     }
 
-    fn vouchers(&self, job: JobId, limit: usize) -> Result<Vec<Voucher>, StoreError> {
-        let mut vouchers: BTreeMap<HostId, Voucher> = BTreeMap::new();
+    fn vouchers(&self, job: JobId, limit: usize) -> Result<Vec<Contributor>, StoreError> {
+        let mut contributors: BTreeMap<HostId, Contributor> = BTreeMap::new();
         let entries = self.ledger.iter().map(|row| &row.entry);
         for entry in entries.filter(|entry| entry.replica.unit.job == job) {
-            let empty = Voucher { host: entry.host, volunteer: entry.volunteer, replicas: 0 };
-            let replicas = &mut vouchers.entry(entry.host).or_insert(empty).replicas;
+            let empty = Contributor { host: entry.host, volunteer: entry.volunteer, replicas: 0 };
+            let replicas = &mut contributors.entry(entry.host).or_insert(empty).replicas;
             *replicas = match entry.kind {
                 Kind::Grant => *replicas + 1,
-                Kind::TakeBack => replicas.saturating_sub(1),
+                Kind::REVOCATION => replicas.saturating_sub(1),
             };
         }
-        let credited = vouchers.into_values().filter(|voucher| voucher.replicas > 0);
+        let credited = contributors.into_values().filter(|contributor| contributor.replicas > 0);
         Ok(credited.take(limit).collect())
     }
 }

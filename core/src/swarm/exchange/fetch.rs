@@ -3,6 +3,7 @@
 use rand_core::Rng;
 
 use super::{Cx, Effect, Exchange, Fault, Message, Neighbour, PeerId, PeerResult, Role, WANTS_MAX};
+use crate::internal::SendMessage;
 use crate::swarm::neighbour::{Fetch, Kind};
 use crate::swarm::super_seed::rarest;
 use crate::swarm::{PART_BYTES_MAX, PUSHES_MAX, Pieces};
@@ -20,7 +21,6 @@ impl Exchange {
             && !neighbour.is_backing_off(cx.now)
             && let Some((piece, kind)) = self.choose(neighbour, cx.rng)
         {
-            // `is_stranded` marks a fallback request, which the origin serves beyond its budget.
             cx.send(peer, Message::Want { piece, is_stranded: kind == Kind::Fallback });
             self.start_fetch(peer, piece, kind, cx);
         }
@@ -81,7 +81,7 @@ impl Exchange {
         cx: &mut Cx<'_, impl Rng>,
     ) -> PeerResult {
         if piece >= self.geometry.pieces() {
-            return Err(Fault::Nonsense); // `Nonsense`: protocol violation
+            return Err(Fault::PROTOCOL_VIOLATION);
         }
         let Some(neighbour) = self.neighbours.get_mut(&from) else { return Ok(()) };
         if let Some(fetch) = neighbour.fetch(piece) {
@@ -141,8 +141,7 @@ impl Exchange {
             cx.send(sender, Message::Cancel(piece));
         }
         for peer in self.neighbours.keys() {
-            // `Tell` sends a message.
-            cx.effects.push(Effect::Tell { peer: *peer, message: Message::Have(vec![piece]) });
+            cx.effects.push(SendMessage { peer: *peer, message: Message::Have(vec![piece]) });
         }
         if self.held.is_full() {
             cx.effects.push(Effect::Finished);

@@ -4,6 +4,7 @@ use rand_core::Rng;
 
 use super::{Cx, Effect, Event, Exchange, Fault};
 use crate::base::time::Timestamp;
+use crate::internal::MessageReceived;
 
 impl Exchange {
     /// Applies an event, and returns the effects for the driver to perform.
@@ -14,8 +15,7 @@ impl Exchange {
         match event {
             Event::Joined { peer, role } => self.join(peer, role, &mut cx),
             Event::Left(peer) => self.remove_neighbour(peer, &mut cx),
-            // `Heard` delivers a message from a neighbour.
-            Event::Heard { peer, message } => {
+            MessageReceived { peer, message } => {
                 let result = self.on_message(peer, message, &mut cx);
                 self.enforce(peer, result, &mut cx);
             }

@@ -19,7 +19,6 @@ impl Exchange {
         match message {
             Message::Holds(pieces) => self.on_holds(peer, &pieces, cx),
             Message::Have(pieces) => self.on_have(peer, &pieces, cx),
-            // `is_stranded` marks a fallback request.
             Message::Want { piece, is_stranded: is_fallback } => {
                 let kind = if is_fallback { Kind::Fallback } else { Kind::Requested };
                 self.on_want(peer, piece, kind, cx)
@@ -31,7 +30,7 @@ impl Exchange {
 
     fn on_holds(&mut self, peer: PeerId, pieces: &Pieces, cx: &mut Cx<'_, impl Rng>) -> PeerResult {
         if pieces.count() != self.geometry.pieces() {
-            return Err(Fault::Nonsense); // `Nonsense`: protocol violation
+            return Err(Fault::PROTOCOL_VIOLATION);
         }
         self.charge_redundant(peer, cx)?;
         for piece in pieces.iter() {
@@ -45,7 +44,7 @@ impl Exchange {
     fn on_have(&mut self, peer: PeerId, pieces: &[u32], cx: &mut Cx<'_, impl Rng>) -> PeerResult {
         let is_valid = |piece: &u32| *piece < self.geometry.pieces();
         if pieces.len() > HAVE_MAX || !pieces.iter().all(is_valid) {
-            return Err(Fault::Nonsense);
+            return Err(Fault::PROTOCOL_VIOLATION);
         }
         let mut is_new = false;
         for piece in pieces {
@@ -99,7 +98,7 @@ impl Exchange {
         cx: &mut Cx<'_, impl Rng>,
     ) -> PeerResult {
         if !self.held.contains(piece) {
-            return Err(Fault::Nonsense);
+            return Err(Fault::PROTOCOL_VIOLATION);
         }
         let Some(neighbour) = self.neighbours.get_mut(&peer) else { return Ok(()) };
         let is_requested = neighbour.requests.iter().any(|request| request.piece == piece);

@@ -5,6 +5,7 @@ use rand_core::Rng;
 use super::{Cx, Effect, Exchange, Message, Neighbour, PeerId};
 use crate::base::backoff::below;
 use crate::base::time::Timestamp;
+use crate::internal::SendMessage;
 use crate::swarm::neighbour::{Kind, Request};
 
 impl Exchange {
@@ -101,7 +102,7 @@ impl Exchange {
         seeder.has_advertised = true;
         for peer in self.neighbours.keys() {
             let message = Message::Holds(self.held.clone());
-            cx.effects.push(Effect::Tell { peer: *peer, message }); // `Tell`: sends a message
+            cx.effects.push(SendMessage { peer: *peer, message });
         }
     }
 

@@ -59,7 +59,7 @@ impl Exchange {
         let is_due = |at: Timestamp| cx.now.since(at) >= SEEK_EVERY;
         if needs_peers && !self.held.is_full() && self.last_seek_at.is_none_or(is_due) {
             self.last_seek_at = Some(cx.now);
-            cx.effects.push(Effect::Seek); // `Seek`: looks for more neighbours
+            cx.effects.push(Effect::FIND_PEERS);
         }
     }
 

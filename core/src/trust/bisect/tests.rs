@@ -1,5 +1,4 @@
-//! Tests that an honest party survives every dispute, and that its opponent loses. `calls` counts a
-//! program's steps, and a claim's `told` is a checkpoint that the party reported earlier.
+//! Tests that an honest party survives every dispute, and that its opponent loses.
 
 use proptest::prelude::*;
 
@@ -81,7 +80,7 @@ fn log2(calls: u64) -> u32 {
 
 #[test]
 fn liar_is_refuted_for_any_first_wrong_step_and_claimed_length() {
-    use Finding::{Refuted, Stands};
+    use Finding::Refuted;
     for calls in [1, 2, 3, 7, 64, 1_000_000] {
         let honest = Run::honest(calls);
         for wrong_from in [1, 2, calls / 2, calls - 1, calls, u64::MAX] {
@@ -91,7 +90,7 @@ fn liar_is_refuted_for_any_first_wrong_step_and_claimed_length() {
                 let claims = parties.map(|run| run.claim());
                 let (findings, rounds) =
                     run_dispute(claims, &honest, |party, calls| Some(parties[party].at(calls)));
-                assert_eq!(findings, [Refuted, Stands], "{liar:?}");
+                assert_eq!(findings, [Refuted, Finding::NOT_REFUTED], "{liar:?}");
                 assert!(rounds <= log2(calls), "{rounds} rounds for {calls} calls");
             }
         }
@@ -100,7 +99,7 @@ fn liar_is_refuted_for_any_first_wrong_step_and_claimed_length() {
 
 #[test]
 fn dispute_between_liars_refutes_one_or_both() {
-    use Finding::{Refuted, Stands};
+    use Finding::Refuted;
     let truth = Run::honest(100);
     let early = Run { class: outputs(2), wrong_from: 10, ..truth };
     let late = Run { class: outputs(3), wrong_from: 50, ..truth };
@@ -109,14 +108,14 @@ fn dispute_between_liars_refutes_one_or_both() {
         run_dispute(claims, &truth, |party, calls| Some(parties[party].at(calls))).0
     };
     // The late liar is correct up to step 50, so this dispute does not expose it.
-    assert_eq!(run_dispute([early, late]), [Refuted, Stands]);
+    assert_eq!(run_dispute([early, late]), [Refuted, Finding::NOT_REFUTED]);
     let only_at_the_end = [outputs(4), outputs(5)].map(|class| Run { class, ..truth });
     assert_eq!(run_dispute(only_at_the_end), [Refuted, Refuted]);
 }
 
 #[test]
 fn silent_or_inconsistent_party_loses() {
-    use Finding::{Contradicted, Silent, Stands};
+    use Finding::Contradicted;
     let honest = Run::honest(100);
     let liar = Run { class: outputs(2), wrong_from: 20, ..honest };
     let truth = |calls| Some(honest.at(calls));
@@ -124,18 +123,21 @@ fn silent_or_inconsistent_party_loses() {
         let answer = |party, calls| if party == 0 { respond(calls) } else { truth(calls) };
         run_dispute([claim, honest.claim()], &honest, answer).0
     };
-    assert_eq!(first(liar.claim(), &|_| None), [Silent, Stands]);
+    assert_eq!(first(liar.claim(), &|_| None), [Finding::TIMED_OUT, Finding::NOT_REFUTED]);
     // The liar now reports a different state for step 50 than it did earlier.
     let checkpointed = Claim { told: Some((50, digest(1))), ..liar.claim() };
-    assert_eq!(first(checkpointed, &truth), [Contradicted, Stands]);
+    assert_eq!(first(checkpointed, &truth), [Contradicted, Finding::NOT_REFUTED]);
     // The liar claims an end before its checkpoint, with another result, or before a state that it
     // reported in an earlier round.
     let ends = |_| Some(Moment::Ended(liar.class));
     let later_checkpoint = Claim { told: Some((80, digest(1))), ..liar.claim() };
-    assert_eq!(first(later_checkpoint, &ends), [Contradicted, Stands]);
-    assert_eq!(first(liar.claim(), &|_| Some(Moment::Ended(outputs(9)))), [Contradicted, Stands]);
+    assert_eq!(first(later_checkpoint, &ends), [Contradicted, Finding::NOT_REFUTED]);
+    assert_eq!(
+        first(liar.claim(), &|_| Some(Moment::Ended(outputs(9)))),
+        [Contradicted, Finding::NOT_REFUTED]
+    );
     let stops = |calls| if calls == 50 { Some(Moment::Running(digest(1))) } else { ends(calls) };
-    assert_eq!(first(liar.claim(), &stops), [Contradicted, Stands]);
+    assert_eq!(first(liar.claim(), &stops), [Contradicted, Finding::NOT_REFUTED]);
 }
 
 #[test]
@@ -192,8 +194,8 @@ proptest! {
                 Response::OtherEnd(seed) => Moment::Ended(outputs(seed)),
             })
         });
-        prop_assert_eq!(findings[honest_party], Finding::Stands); // `Stands`: not proved wrong
-        prop_assert_ne!(findings[1 - honest_party], Finding::Stands);
+        prop_assert_eq!(findings[honest_party], Finding::NOT_REFUTED);
+        prop_assert_ne!(findings[1 - honest_party], Finding::NOT_REFUTED);
         prop_assert!(rounds <= log2(calls), "{} rounds for {} calls", rounds, calls);
     }
 }

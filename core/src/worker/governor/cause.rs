@@ -91,7 +91,8 @@ impl Inputs<'_> {
         let paused = Capacity { slots: 0, ..unrestricted };
         let mut causes = Vec::new();
         let mut add_cause = |reason, allowed, is_urgent| {
-            let (is_self_induced, needs_memory) = (reason == Reason::Load, false);
+            let is_self_induced = reason == Reason::Load;
+            let needs_memory = false;
             causes.push(Cause { reason, allowed, is_urgent, is_self_induced, needs_memory });
         };
         if let Some(reason) = self.command.reason() {
@@ -145,6 +146,6 @@ impl Inputs<'_> {
 pub(super) fn in_use(limits: &Limits, readings: &Readings) -> Option<Reason> {
     match readings.gauge(&Gauge::Idle).and_then(|ms| u64::try_from(ms).ok()) {
         Some(ms) => (ms < limits.idle_after.0).then_some(Reason::InUse),
-        None => Some(Reason::Untold), // user activity is undetectable
+        None => Some(Reason::ACTIVITY_UNKNOWN),
     }
 }

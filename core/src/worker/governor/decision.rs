@@ -29,7 +29,7 @@ impl Decision {
         slots: 0,
         cpu_percent: 100,
         stop: Stop::AtOnce,
-        memory: Memory::Kept,
+        memory: Memory::KEEP_ALL,
         fetches: false,
         no_network: None,
         no_downloads: false,

@@ -78,13 +78,13 @@ impl Governor {
             Reason::Snoozed => format!("snoozed for another {}", self.snooze_left()),
             Reason::Rule(name) => return self.describe_rule(name, is_pause),
             Reason::InUse => "this machine is in use".to_owned(),
-            Reason::Untold => NO_IDLE_SENSOR.to_owned(), // user activity is undetectable
+            &Reason::ACTIVITY_UNKNOWN => NO_IDLE_SENSOR.to_owned(),
             Reason::Load => "other programs need the CPU".to_owned(),
             Reason::Limits => "the core and memory limits are too low for one unit".to_owned(),
             Reason::DiskBudget => "the daily disk write budget is used up".to_owned(),
             Reason::NetworkBudget
             | Reason::NoWork
-            | Reason::Away
+            | &Reason::COORDINATOR_UNREACHABLE
             | Reason::Refused
             | Reason::Fetching
             | Reason::Finishing

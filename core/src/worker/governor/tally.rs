@@ -49,7 +49,9 @@ impl Tally {
     pub fn note(&mut self, now: LocalTime, elapsed: Span, used: &Use, core_time: Span) {
         let today = self.days.entry(now.day).or_default();
         today.core_time = today.core_time.plus(core_time);
-        let (mut day, mut day_length, mut remaining) = (now.day, now.of_day, elapsed.0);
+        let mut day = now.day;
+        let mut day_length = now.of_day;
+        let mut remaining = elapsed.0;
         for _ in 1..DAYS_MAX {
             let part = remaining.min(day_length.0);
             self.days.entry(day).or_default().add(used.clone(), Span(part));
@@ -291,7 +293,7 @@ mod tests {
         assert_eq!(tally.exchanged(), Exchanged { given_bytes: 15, taken_bytes: 6 });
         assert_eq!(tally.sum(Day(4), Day(9)).exchanged(), small);
         tally.note_exchanged(Day(4), huge);
-        assert_eq!(tally.exchanged().given_bytes, u64::MAX);
+        assert_eq!(tally.exchanged().sent_bytes(), u64::MAX);
     }
 
     #[test]

@@ -6,6 +6,7 @@ use super::message::{Grant, JobDescription, Report};
 use super::resources::Resources;
 use crate::base::digest::Digest;
 use crate::base::id::{JobId, ReplicaId};
+use crate::internal::ReuploadTask;
 use crate::unit::replica::{CheckpointRef, Output};
 use crate::worker::retained::{Retained, UnitKey};
 use crate::worker::self_assign::Commitment;
@@ -173,7 +174,7 @@ impl<R: Resources> ActionQueue<R> {
             Task::UploadCheckpoint(replica, at, _) => Pending::UploadCheckpoint(*replica, *at),
             Task::StoreOutputs(replica, ..) => Pending::StoreOutputs(*replica),
             Task::UploadOutputs(replica, _) => Pending::UploadOutputs(*replica),
-            Task::Resupply(_) => Pending::Resupply,
+            ReuploadTask(_) => Pending::Resupply,
         };
         self.spawned += 1;
         self.pending.push((TaskId(self.spawned), pending));

@@ -1,6 +1,6 @@
 //! The state machine's interface, and its handling of the coordinator's messages.
 
-use super::action::{Action, Change, Pending, Task, TaskId};
+use super::action::{Action, Change, Pending, TaskId};
 use super::checkpoints::CheckpointTable;
 use super::event::{
     Conditions, Config, Event, Failure, FailureKind, Network, Recovered, TaskOutput,
@@ -17,6 +17,7 @@ use crate::base::digest::Digest;
 use crate::base::id::ReplicaId;
 use crate::base::limits::LEASES_PER_HOST_MAX;
 use crate::base::time::{Span, Timestamp};
+use crate::internal::{InboundRecall, ReuploadTask};
 use crate::worker::fetch::{self, RunTime, Situation};
 use crate::worker::self_assign::{is_unnumbered, unnumbered};
 
@@ -218,8 +219,15 @@ impl<R: Resources> Protocol<R> {
     }
 
     fn situation(&self, slots: u32, held: usize) -> Situation {
-        let (run_time, outlook) = (self.pipeline.run_time, self.conditions.outlook);
-        Situation { slots: slots as usize, held, run_time, round_trip: Span::ZERO, outlook }
+        let run_time = self.pipeline.run_time;
+        let availability = self.conditions.availability();
+        Situation {
+            slots: slots as usize,
+            held,
+            run_time,
+            round_trip: Span::ZERO,
+            outlook: availability,
+        }
     }
 
     fn on_connected(&mut self, welcome: Welcome, now: Timestamp) {
@@ -265,8 +273,7 @@ impl<R: Resources> Protocol<R> {
                     }
                 }
             }
-            // `CallBack` recalls unstarted leases.
-            Inbound::CallBack(replicas) => self.return_unstarted(|it| replicas.contains(&it)),
+            InboundRecall(replicas) => self.return_unstarted(|it| replicas.contains(&it)),
             Inbound::JobEnded(id) => {
                 self.pipeline.jobs.on_ended(id, &mut self.pipeline.actions);
                 self.pipeline.fetcher.backoff.reset();
@@ -277,7 +284,8 @@ impl<R: Resources> Protocol<R> {
     }
 
     fn on_lease(&mut self, grant: Grant) {
-        let (new, replica) = (grant.lease, grant.lease.replica);
+        let new = grant.lease;
+        let replica = grant.lease.replica;
         if let Some(held) = self.leases().get(replica).map(|held| held.grant.lease) {
             if (held.replay, held.resume_from) == (new.replay, new.resume_from) {
                 return;
@@ -402,7 +410,7 @@ impl<R: Resources> Protocol<R> {
     fn resupply(&mut self, digests: Vec<Digest>) {
         let is_busy = self.pipeline.actions.count_pending(|task| task == Pending::Resupply) > 0;
         if self.may_upload() && !self.is_draining && !is_busy {
-            self.pipeline.actions.spawn(Task::Resupply(digests));
+            self.pipeline.actions.spawn(ReuploadTask(digests));
         }
     }
 
@@ -429,8 +437,7 @@ impl<R: Resources> Protocol<R> {
 
     /// The outcome of a lease that is returned before it started.
     fn unstarted_outcome(&self) -> Outcome {
-        // `takes_back` is set if the coordinator accepts returned leases.
-        let can_return = self.session.as_ref().is_some_and(|it| it.settings.takes_back);
+        let can_return = self.session.as_ref().is_some_and(|it| it.settings.accepts_returns());
         if can_return { Outcome::Returned } else { Outcome::Aborted }
     }
 }

@@ -72,7 +72,8 @@ impl<R: Resources> OfflineWork<R> {
 
     /// The commitment to a report's result; `None` if it has no result, and so cannot be claimed.
     pub(super) fn commitment(&self, report: &Report) -> Option<Commitment> {
-        let (class, salt) = (report.outcome.class()?, report.salt.as_ref()?);
+        let class = report.outcome.class()?;
+        let salt = report.salt.as_ref()?;
         Some(Commitment::new(report.manifest?, report.replica.unit.index, self.key, class, salt))
     }
 
@@ -104,7 +105,7 @@ impl<R: Resources> OfflineWork<R> {
         let mut units = Vec::new();
         for (replica, result) in &mut self.results {
             if replica.unit.job == job && !std::mem::replace(&mut result.is_claimed, true) {
-                units.push((replica.unit.index, result.commitment.sealed)); // `sealed`: commitment
+                units.push((replica.unit.index, result.commitment.result_hash()));
             }
         }
         Some(Claim { job, units })
@@ -153,13 +154,15 @@ impl<R: Resources> OfflineWork<R> {
         };
         let idle = (slots as usize).saturating_sub(leases.iter().filter(takes_slot).count());
         let held = leases.iter().filter(|(replica, _)| is_unnumbered(*replica)).count();
-        let (limit, mut chosen) = (self.choosing.capacity(idle, held), Vec::new());
+        let limit = self.choosing.capacity(idle, held);
+        let mut chosen = Vec::new();
         if limit == 0 {
             return chosen;
         }
         let (own, others) = peers.keys();
         for (job, units_total) in assignable_jobs(jobs) {
-            let (id, manifest) = (job.description.id, &job.description.manifest);
+            let id = job.description.id;
+            let manifest = &job.description.manifest;
             let offer = Offer { manifest, units_total, own: &own, peers: &others };
             let is_done = |index| job.leased.contains(&index) || peers.have_done(manifest, index);
             let units = offer.choose(limit - chosen.len(), is_done);

@@ -15,6 +15,7 @@ use crate::api::command::Outcome;
 use crate::base::digest::Digest;
 use crate::base::id::{JobId, ReplicaId};
 use crate::base::time::Timestamp;
+use crate::internal::{LeaseRemoved, RunDuration};
 use crate::job::manifest::dependency::question;
 use crate::unit::replica::CheckpointRef;
 use crate::worker::fetch::RunTime;
@@ -93,7 +94,8 @@ impl<R: Resources> Pipeline<R> {
     /// Stores a job's description, and drops any other job that had the same number. Returns the
     /// dropped replicas that the coordinator still counts as leased.
     pub(super) fn register_job(&mut self, job: JobDescription) -> Vec<ReplicaId> {
-        let (id, mut still_leased) = (job.id, Vec::new());
+        let id = job.id;
+        let mut still_leased = Vec::new();
         if self.jobs.manifest(id).is_some_and(|known| known != job.manifest) {
             for replica in self.leases.select(|replica, _| replica.unit.job == id) {
                 self.actions.push(Action::Log(replica, "dropped: its job no longer exists"));
@@ -192,7 +194,7 @@ impl<R: Resources> Pipeline<R> {
             }
             RunEvent::Progress(ppm, cpu) => (lease.progress_ppm, lease.cpu) = (ppm, cpu),
             RunEvent::Checkpointed(raw) => self.actions.spawn(Task::StoreCheckpoint(replica, raw)),
-            RunEvent::Took(duration) => self.run_time.note(duration), // the run's wall-clock time
+            RunDuration(duration) => self.run_time.note(duration),
             RunEvent::Finished(raw) => {
                 if let Some(job) = lease.job.clone() {
                     self.actions.spawn(Task::StoreOutputs(replica, job, raw));
@@ -299,7 +301,7 @@ impl<R: Resources> Pipeline<R> {
         if lease.as_ref().is_some_and(|lease| lease.phase == Phase::Running) {
             self.actions.push(Action::Kill(replica));
         }
-        self.actions.persist(Change::Settled(replica));
+        self.actions.persist(LeaseRemoved(replica));
         if lease.is_some() {
             self.release_job(replica.unit.job);
         }

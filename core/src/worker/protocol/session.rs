@@ -31,7 +31,6 @@ impl Session {
             settings: Welcome { heartbeat, batch_max, ..welcome },
             heartbeat_at: now.plus(heartbeat),
             renewals: VecDeque::new(),
-            // `outlook` is the availability forecast.
             requested: Want { leases: 0, outlook: AvailabilityForecast::ALWAYS, slots: None },
         }
     }
@@ -59,19 +58,20 @@ impl Session {
     /// A new request for `wanted` leases, if it differs enough from the open one to be worth a
     /// message.
     pub(super) fn next_request(&mut self, conditions: &Conditions, wanted: u16) -> Option<Want> {
-        let Conditions { slots, requests_leases, outlook, .. } = *conditions;
+        let Conditions { slots, requests_leases, outlook: availability, .. } = *conditions;
         let previous = self.requested;
         let batch_max = u32::try_from(self.settings.batch_max).unwrap_or(u32::MAX);
         let needed = u32::from(wanted).min(batch_max);
         // Avoid a message per finished unit: send a new request only once it has doubled in size.
         let has_grown = needed > 0 && needed >= previous.leases.saturating_mul(2);
         let is_withdrawn = !requests_leases && previous.leases > 0;
-        let has_new_forecast = previous.leases > 0 && outlook.differs_from(&previous.outlook);
+        let has_new_forecast =
+            previous.leases > 0 && availability.differs_from(&previous.availability());
         let is_paused = |slots: Option<u32>| slots.map(|slots| slots == 0);
         let pauses_or_resumes = slots.is_some() && is_paused(slots) != is_paused(previous.slots);
         (has_grown || is_withdrawn || has_new_forecast || pauses_or_resumes).then(|| {
             let leases = if has_grown || is_withdrawn { needed } else { previous.leases };
-            self.requested = Want { leases, outlook, slots };
+            self.requested = Want { leases, outlook: availability, slots };
             self.requested
         })
     }

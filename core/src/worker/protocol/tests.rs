@@ -7,6 +7,7 @@ use crate::base::digest::Digest;
 use crate::base::id::{JobId, ReplicaId};
 use crate::base::key::Key;
 use crate::base::time::{Span, Timestamp};
+use crate::internal::{InboundRecall, LeaseRemoved};
 use crate::job::manifest::Manifest;
 
 const NOW: Timestamp = Timestamp(0);
@@ -31,12 +32,12 @@ struct Driver(Protocol<FakeResources>);
 
 impl Driver {
     fn connected() -> Self {
-        let (key, choose_after) = (Key([0; 32]), None);
+        let key = Key([0; 32]);
+        let choose_after = None;
         let config =
             Config { key, slots: 1, checkpoint_upload_bytes_max: 0, choose_after, seed: 0 };
         let mut protocol = Protocol::new(&config, Recovered::default(), NOW);
         protocol.set_conditions(Conditions { network: Network::Allowed, ..Conditions::UNKNOWN });
-        // `takes_back` is set if the coordinator accepts returned leases.
         let welcome = Welcome { heartbeat: Span::minutes(1), batch_max: 10, takes_back: true };
         protocol.handle(Event::Connected(welcome), NOW);
         Self(protocol)
@@ -49,7 +50,8 @@ impl Driver {
     /// Leases units of job 1.
     fn lease(&mut self, manifest: u8, units: &[u32]) {
         let (manifest_bytes, submitter, signature, submitter_name) = Default::default();
-        let (id, manifest) = (JobId(1), Digest([manifest; 32]));
+        let id = JobId(1);
+        let manifest = Digest([manifest; 32]);
         let job =
             JobDescription { id, manifest, manifest_bytes, submitter, signature, submitter_name };
         let leases = units.iter().map(|unit| local_grant(replica(*unit))).collect();
@@ -103,7 +105,7 @@ fn leases_run_once_in_order_unless_aborted_or_returned() {
     driver.lease(7, &[3, 0, 1, 2, 3]);
     driver.run_tasks();
     driver.receive(Inbound::Abort(vec![replica(0)]));
-    driver.receive(Inbound::CallBack(vec![replica(1)])); // `CallBack`: recalls unstarted leases
+    driver.receive(InboundRecall(vec![replica(1)]));
     assert_eq!(driver.start_runs(), [(3, 7), (2, 7)]);
     assert_eq!(driver.reported(), [(1, Outcome::Returned)]);
     assert_eq!((driver.0.leases().open(), driver.0.leases().ended()), (2, 1));
@@ -116,7 +118,7 @@ fn lease_that_is_returned_while_it_is_fetched_stays_returned() {
     let load = driver.next_task().unwrap();
     driver.succeed(load);
     let fetch = driver.next_task().unwrap();
-    driver.receive(Inbound::CallBack(vec![replica(0)]));
+    driver.receive(InboundRecall(vec![replica(0)]));
     driver.succeed(fetch);
     assert_eq!(driver.start_runs(), []);
 }
@@ -163,7 +165,7 @@ fn report_waits_for_sync_and_job_is_removed_with_its_last_lease() {
     let actions = std::iter::from_fn(|| driver.0.poll_action(NOW));
     let changes =
         actions.filter_map(|it| if let Action::Persist(it) = it { Some(it) } else { None });
-    assert_eq!(Vec::from_iter(changes), [Change::Settled(replica(0)), Change::JobLeft(JobId(1))]);
+    assert_eq!(Vec::from_iter(changes), [LeaseRemoved(replica(0)), Change::JobLeft(JobId(1))]);
 }
 
 #[test]

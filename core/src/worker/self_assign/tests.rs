@@ -101,13 +101,13 @@ fn class(answer: u8, work: u64) -> Class {
 fn commitment_opens_only_to_its_result() {
     let salt = [5; 32];
     let commitment = Commitment::new(MANIFEST, 3, key(1), class(1, 10), &salt);
-    assert!(commitment.opens_to(class(1, 10), &salt)); // `opens_to`: matches the commitment
-    assert!(!commitment.opens_to(class(2, 10), &salt) && !commitment.opens_to(class(1, 11), &salt));
-    assert!(!commitment.opens_to(class(1, 10), &[6; 32]));
-    assert!(!commitment.opens_to(Class::Error { error: Digest([1; 32]), work: 10 }, &salt));
+    assert!(commitment.matches(class(1, 10), &salt));
+    assert!(!commitment.matches(class(2, 10), &salt) && !commitment.matches(class(1, 11), &salt));
+    assert!(!commitment.matches(class(1, 10), &[6; 32]));
+    assert!(!commitment.matches(Class::Error { error: Digest([1; 32]), work: 10 }, &salt));
     // A commitment cannot be reused by another host or for another unit.
     for other in [Commitment { unit: 4, ..commitment }, Commitment { host: key(2), ..commitment }] {
-        assert!(!other.opens_to(class(1, 10), &salt));
+        assert!(!other.matches(class(1, 10), &salt));
         assert_ne!(other.digest(), commitment.digest());
     }
 }
@@ -119,7 +119,7 @@ fn completed_units_per_peer_are_limited() {
         manifest: MANIFEST,
         unit,
         host: key(host),
-        sealed: Digest([0; 32]), // commitment hash
+        sealed: Digest([0; 32]),
     };
     let accepted = (0..10_000).filter(|unit| done.hear(&commitment(*unit, 1))).count();
     assert_eq!(accepted, CHOSEN_MAX);
@@ -134,7 +134,8 @@ proptest! {
     fn choices_are_units_of_the_job_that_are_not_done(
         units_total in 0_u32..500, hosts in 0_u32..40, own: u32, count in 0_usize..80, done: u32,
     ) {
-        let (peers, own) = (keys(hosts), key(own));
+        let peers = keys(hosts);
+        let own = key(own);
         let offer = Offer { manifest: &MANIFEST, units_total, own: &own, peers: &peers };
         let is_done = |unit: u32| unit.wrapping_mul(done) & 1 == 1;
         let chosen = offer.choose(count, is_done);

@@ -30,7 +30,8 @@ fn seeds(manifest: &Manifest) -> Vec<[u8; 32]> {
 
 fn sources(old: Draft, new: Draft) -> Vec<Option<u32>> {
     let new = seeded(new);
-    let (units, map) = (0..new.units_total(), ReuseMap::new(seeded(old), new).unwrap());
+    let units = 0..new.units_total();
+    let map = ReuseMap::new(seeded(old), new).unwrap();
     units.map(|index| map.source_of(index)).collect()
 }
 
@@ -57,8 +58,10 @@ proptest! {
     fn units_match_exactly_if_their_seeds_do(
         a in values(), b in values(), c in values(), d in values(),
     ) {
-        let (old, new) = (sweep([("n", a), ("m", b)]), sweep([("m", c), ("n", d)]));
-        let (before, after) = (seeds(&seeded(old.clone())), seeds(&seeded(new.clone())));
+        let old = sweep([("n", a), ("m", b)]);
+let new = sweep([("m", c), ("n", d)]);
+        let before = seeds(&seeded(old.clone()));
+let after = seeds(&seeded(new.clone()));
         prop_assert_eq!(BTreeSet::from_iter(&after).len(), after.len());
         let find = |seed| before.iter().zip(0..).find(|(it, _)| *it == seed).map(|(_, at)| at);
         prop_assert_eq!(sources(old, new), after.iter().map(find).collect::<Vec<_>>());
@@ -77,7 +80,7 @@ fn seed_derivation_is_stable() {
     assert_eq!(Digest(one[1]).to_string(), expected);
 
     let mut old = plain.draft().clone();
-    old.app.profile = profile::FURNISHED;
+    old.app.profile = profile::WORKING_FOLDER;
     assert!(Manifest::new(old).unwrap().with_seed(Some(0)).is_err());
 }
 
@@ -132,7 +135,8 @@ fn only_changes_that_cannot_affect_a_result_allow_reuse() {
     old.policy = confidence_policy();
     let mut strict = old.clone();
     strict.policy.confidence.as_mut().unwrap().error_ppb /= 2;
-    let (old, strict) = (seeded(old), seeded(strict));
+    let old = seeded(old);
+    let strict = seeded(strict);
     assert_eq!(reuse::check(&strict, &old), Ok(()));
     assert_eq!(reuse::check(&old, &strict), Err(Mismatch::Assurance));
 }

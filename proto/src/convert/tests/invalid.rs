@@ -19,6 +19,7 @@ use crate::convert::{
     Fault, MANIFEST_BYTES_MAX, WireError, claim, claim_message, decode_manifest, encode_manifest,
     input_keys, outlook, renewals, reports, role,
 };
+use crate::internal::WireAvailability;
 use crate::v1::{self, axis, report};
 
 fn error_of<T: std::fmt::Debug>(result: Result<T, WireError>) -> String {
@@ -59,7 +60,7 @@ fn missing_fields_are_named() {
 
 #[test]
 fn availability_above_100_percent_is_rejected() {
-    let wire = v1::Outlook { available_ppm: 1_000_001, stretch_ms: None };
+    let wire = WireAvailability { available_ppm: 1_000_001, stretch_ms: None };
     let expected = "outlook.available_ppm: must be at most 1000000, got 1000001";
     assert_eq!(error_of(outlook(Some(wire))), expected);
 }
@@ -207,7 +208,6 @@ fn output_with_a_salt_is_rejected() {
 
 #[test]
 fn claim_with_too_many_units_or_missing_commitment_is_rejected() {
-    // `sealed` is the commitment to the unit's result.
     let unit = v1::ChosenUnit { unit: 7, sealed: Bytes::from_static(&[1; 32]) };
     let decode = |units: Vec<v1::ChosenUnit>| claim(&v1::Claim { job: 3, units });
     let units = vec![(7, Digest([1; 32]))];

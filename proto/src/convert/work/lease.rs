@@ -24,7 +24,7 @@ impl From<LeaseGrant> for v1::Lease {
             resume: lease.resume_from.map(Into::into),
             hard_deadline_at_ms: lease.hard_deadline_at.0,
             replay: lease.replay.map(Into::into),
-            raised: (!lease.raised.is_empty()).then(|| lease.raised.into()),
+            raised: (!lease.raised_limits().is_empty()).then(|| lease.raised_limits().into()),
             input_keys: Vec::new(),
             inputs_digest: lease.inputs.as_ref().map(digest_bytes).unwrap_or_default(),
             inputs: None,

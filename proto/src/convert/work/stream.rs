@@ -8,6 +8,7 @@ use manyhands_core::base::id::JobId;
 use manyhands_core::base::limits::BATCH_MAX;
 use manyhands_core::base::size::Size;
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::InboundRecall;
 use manyhands_core::job::requirement::Misfit;
 use manyhands_core::trust::statement::Statement;
 use manyhands_core::worker::protocol::{
@@ -33,7 +34,6 @@ pub fn inbound(
         },
         Message::Claimed(v1::Claimed { job, leases, taken }) => Inbound::Claimed {
             leases: keep_valid(leases, on_invalid),
-            // `taken` lists the units whose claim was rejected.
             taken: taken.into_iter().map(|index| JobId(job).unit(index)).collect(),
         },
         Message::Acknowledged(v1::Acknowledged { batch, refused, .. }) => Inbound::Acknowledged {
@@ -46,7 +46,7 @@ pub fn inbound(
         Message::Abort(v1::Abort { replicas }) => Inbound::Abort(keep_valid(replicas, on_invalid)),
         // A recall: the worker should return these leases unless they have started.
         Message::CallBack(v1::CallBack { replicas }) => {
-            Inbound::CallBack(keep_valid(replicas.into_iter().take(BATCH_MAX), on_invalid))
+            InboundRecall(keep_valid(replicas.into_iter().take(BATCH_MAX), on_invalid))
         }
         Message::Ended(v1::JobEnded { job }) => Inbound::JobEnded(JobId(job)),
         Message::LostBlobs(v1::LostBlobs { digests }) => {
@@ -74,7 +74,6 @@ impl From<Outbound> for worker_message::Message {
     fn from(message: Outbound) -> Self {
         match message {
             Outbound::Want(Want { leases, outlook, slots }) => {
-                // `outlook` is the host's availability forecast.
                 Self::Want(v1::Want { leases, outlook: Some(outlook.into()), slots })
             }
             Outbound::Renew(renewals) => {
@@ -93,12 +92,15 @@ impl From<Idle> for v1::NoWork {
     fn from(idle: Idle) -> Self {
         let reason = match idle {
             Idle::NothingFits(Misfit::Memory { needed_bytes, offered_bytes }) => {
-                let (needed, offered) = (Size(needed_bytes), Size(offered_bytes));
+                let needed = Size(needed_bytes);
+                let offered = Size(offered_bytes);
                 let reason = format!("a job needs {needed} of memory, and you offer {offered}");
                 return Self { reason, needed_bytes, offered_bytes };
             }
             Idle::NothingFits(misfit) => format!("no job can run here, because {misfit}"),
-            Idle::NoJobs | Idle::NothingLeft | Idle::NotAllSeen | Idle::Served => String::new(),
+            Idle::NoJobs | Idle::NothingLeft | Idle::SEARCH_INCOMPLETE | Idle::QUEUE_FULL => {
+                String::new()
+            }
             other => other.to_string(),
         };
         Self { reason, ..Self::default() }
@@ -114,7 +116,6 @@ impl From<Claim> for v1::Claim {
 impl From<&v1::Welcome> for Welcome {
     fn from(wire: &v1::Welcome) -> Self {
         let batch_max = usize::try_from(wire.batch_max).unwrap_or(BATCH_MAX);
-        // `takes_back`: whether the coordinator accepts returned leases.
         Self { heartbeat: Span(wire.heartbeat_ms), batch_max, takes_back: wire.takes_back }
     }
 }

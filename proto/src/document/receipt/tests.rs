@@ -6,7 +6,8 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId, VolunteerId};
 use manyhands_core::base::key::{Key, Signature};
 use manyhands_core::credit::MicroCredits;
-use manyhands_core::host::{Counters, HostState, Standing};
+use manyhands_core::host::{Counters, HostState};
+use manyhands_core::internal::TrustRecord;
 use manyhands_core::job::order::Order;
 use manyhands_core::job::policy::Policy;
 use manyhands_core::job::requirement::{Capabilities, Kind, Requirement};
@@ -34,12 +35,12 @@ fn job() -> Job {
         name: "Ada's \"sweep\"".to_owned(),
         units_total: 2,
         file_axis: None,
-        begun_ahead: 0, // units started out of order
+        begun_ahead: 0,
         requirement: Requirement { kind: Kind::Command, memory_bytes_max: 1, profile: 1 },
         policy: Policy { quorum: 2, ..Policy::default() },
         order: Order::default(),
         shape: Shape::default(),
-        parts: 0, // hosts with audit counts
+        parts: 0,
         state: JobState::Finished,
         counts: Counts::default(),
         tally: Tally::default(),
@@ -65,8 +66,8 @@ fn replica(number: u16, text: &str, verdict: Verdict) -> Replica {
         host: HostId(u64::from(number) + 1),
         volunteer: VolunteerId(u64::from(number) + 11),
         block: None,
-        life: 0,             // the host's trust epoch
-        is_voice: true,      // counts as a vote
+        life: 0,
+        is_voice: true,
         is_overtaken: false, // the unit still waits for it
         chain: number,
         lineage: Vec::new(), // resumes no other host's checkpoint
@@ -74,7 +75,7 @@ fn replica(number: u16, text: &str, verdict: Verdict) -> Replica {
         leased_at: Timestamp(0),
         resumed_from: None,
         checkpoint: None,
-        sealed: None,  // no commitment: not self-assigned
+        sealed: None,
         is_paid: true, // has earned credit
         signed: None,
         state: ReplicaState::Success { outputs, answer, usage: Usage::default(), verdict },
@@ -83,7 +84,8 @@ fn replica(number: u16, text: &str, verdict: Verdict) -> Replica {
 
 fn host(id: u64, state: HostState) -> Host {
     let isa = ["aarch64", "x86_64"][usize::from(id.is_multiple_of(2))].to_owned();
-    let (os, version) = ("linux".to_owned(), "1".to_owned());
+    let os = "linux".to_owned();
+    let version = "1".to_owned();
     let profiles = BTreeSet::from([1]);
     Host {
         id: HostId(id),
@@ -103,7 +105,7 @@ fn host(id: u64, state: HostState) -> Host {
         .into(),
         errors: None,
         state,
-        standing: Standing::default(), // the trust record
+        standing: TrustRecord::default(),
         reopening: None,
         counters: Counters::default(),
         credit: MicroCredits(0),
@@ -132,7 +134,7 @@ fn receipt() -> Receipt {
     let suspended = HostState::Suspended { suspended_at: Timestamp(1), until: None, unit: None };
     let states = [HostState::Active, HostState::Active, suspended];
     let hosts: Vec<(Host, HostVerdicts)> = survey
-        .voices // verdicts per host
+        .verdicts()
         .iter()
         .zip(states)
         .map(|((id, votes), state)| (host(id.0, state), *votes))
@@ -190,7 +192,6 @@ fn disputed_receipt() -> Receipt {
     let mut receipt = receipt();
     receipt.policy.confidence = Some(confidence);
     receipt.assurance.quorum = 1;
-    // `believed` counts the results that were accepted from a single host.
     receipt.assurance.audits = Some(AuditFacts { believed: 2, audited: 2, error_ppb: 0 });
     Receipt { disputes: Some(disputes), ..receipt }
 }
@@ -217,7 +218,7 @@ fn receipt_round_trips_with_the_expected_counts() {
     let outputs = receipt.outputs.unwrap();
     assert_eq!((outputs.files, outputs.size_bytes), (1, 1));
     assert_eq!(receipt.isas, ["aarch64", "x86_64"]);
-    assert_eq!((receipt.volunteers, receipt.hosts[2].standing.as_str()), (2, "suspended"));
+    assert_eq!((receipt.volunteers, receipt.hosts[2].state()), (2, "suspended"));
 }
 
 /// Signs an inconsistent receipt, and returns the error from verifying it.
@@ -263,7 +264,7 @@ fn signed_but_inconsistent_receipt_is_rejected() {
     assert!(error_after(&|r| r.hosts.swap(0, 1)).contains("`hosts` is unsorted"));
     assert!(error_after(&|r| r.hosts[0].valid = 9).contains("more results"));
     assert!(error_after(&|r| r.hosts[0].valid = 1).contains("fewer results"));
-    assert!(error_after(&|r| r.hosts[2].standing = "fine".to_owned()).contains("neither active"));
+    assert!(error_after(&|r| r.hosts[2].set_state("fine".to_owned())).contains("neither active"));
     assert!(error_after(&|r| r.hosts_total = 2).contains("`hosts_total`"));
     assert!(error_after(&|r| r.volunteers = 3).contains("volunteers"));
     assert!(error_after(&|r| r.isas.truncate(1)).contains("CPU types"));

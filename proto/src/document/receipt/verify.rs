@@ -118,8 +118,8 @@ fn check_assurance(receipt: &Receipt) -> Result<(), Inconsistent> {
     let has_audits = receipt.assurance.audits.is_some();
     ensure(has_audits == is_audited, "audits must be listed if and only if `confidence` is set")?;
     if let Some(audits) = receipt.assurance.audits {
-        // `believed` counts the results that were accepted from a single host.
-        let is_subset = audits.audited <= audits.believed && audits.believed <= receipt.units.total;
+        let is_subset =
+            audits.audited <= audits.accepted() && audits.accepted() <= receipt.units.total;
         ensure(is_subset, "its audit counts are impossible for the job's number of units")?;
     }
     ensure(receipt.assurance.quorum == quorum, "it claims a quorum other than the job's")?;
@@ -163,19 +163,20 @@ fn check_hosts(receipt: &Receipt) -> Result<(), Inconsistent> {
     ensure(hosts.is_sorted_by(|a, b| a.id < b.id), "`hosts` is unsorted or has duplicates")?;
     let listed = hosts.len() as u64;
     ensure(listed <= receipt.hosts_total, "`hosts` has more entries than `hosts_total`")?;
-    // `standing` is the host's state.
-    let is_known = |host: &HostFacts| [ACTIVE, SUSPENDED].contains(&host.standing.as_str());
+    let is_known = |host: &HostFacts| [ACTIVE, SUSPENDED].contains(&host.state());
     ensure(hosts.iter().all(is_known), "a host is listed as neither active nor suspended")?;
     let total = |field: fn(&HostFacts) -> u64| sum(hosts.iter().map(field));
-    let (valid, invalid) = (total(|host| host.valid), total(|host| host.invalid));
-    let (all_valid, all_invalid) = (receipt.replicas.valid, receipt.replicas.invalid);
+    let valid = total(|host| host.valid);
+    let invalid = total(|host| host.invalid);
+    let all_valid = receipt.replicas.valid;
+    let all_invalid = receipt.replicas.invalid;
     let is_within = valid <= all_valid && invalid <= all_invalid;
     ensure(is_within, "it counts more results for the hosts than for the whole job")?;
     let is_exact = (valid, invalid) == (all_valid, all_invalid);
     let are_all_listed = listed == receipt.hosts_total;
     ensure(is_exact || !are_all_listed, "it counts fewer results for the hosts than for the job")?;
 
-    let confirming = || hosts.iter().filter(|host| host.standing == ACTIVE && host.valid > 0);
+    let confirming = || hosts.iter().filter(|host| host.state() == ACTIVE && host.valid > 0);
     let volunteers: BTreeSet<u64> = confirming().map(|host| host.volunteer).collect();
     ensure(volunteers.len() as u64 == receipt.volunteers, "it miscounts the hosts' volunteers")?;
     let isas: BTreeSet<&String> = confirming().map(|host| &host.isa).collect();

@@ -1,5 +1,5 @@
 //! Tests the Linux-like guest environment of sandbox profile 3 and later, which a unit enables by
-//! setting its `furniture` field.
+//! setting its guest environment.
 
 use manyhands_sandbox::{GuestEnvironment, Input, Limits, RunReport, Unit};
 

@@ -127,7 +127,7 @@ fn result_class(report: &RunReport) -> Class {
     Class::Outputs { answer: answer(&outputs.collect::<Vec<_>>()), work: report.usage.work }
 }
 
-/// A party's claim: its result and final step count, with no earlier checkpoint (`told`).
+/// A party's claim: its result and final step count, with no earlier checkpoint.
 fn claim(program: &Program) -> Claim {
     let report = run(program, unit(), Control::default());
     Claim { class: result_class(&report), ended_by: report.usage.steps, told: None }
@@ -174,6 +174,6 @@ fn bisection_finds_the_faulty_machine_by_replaying_one_step() {
         let arbiter_state = replay_state(&replay(&honest, disputed_step, None, resume));
         // Four arbiters agree, which is the required lead. Only the faulty party is refuted.
         let findings = bisection.judged([arbiter_state; 4], 4);
-        assert_eq!(findings, Some([Finding::Refuted, Finding::Stands]));
+        assert_eq!(findings, Some([Finding::Refuted, Finding::NOT_REFUTED]));
     }
 }

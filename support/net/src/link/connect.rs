@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use hyper_util::rt::TokioIo;
+use manyhands_identity::internal::LanEndpoint;
 use manyhands_identity::{Identity, PublicKey};
 use manyhands_os::advice;
 use tokio::net::TcpStream;
@@ -17,6 +18,7 @@ use tonic::service::interceptor::InterceptedService;
 use tonic::transport;
 
 use super::{Address, AssertKey, Connection, Endpoint, WrongKey, proxy, tls};
+use crate::internal::DiscoveryTimedOut;
 use crate::mdns::Search;
 
 /// Total timeout of [`connect`], covering name resolution, TCP connection and handshake.
@@ -145,9 +147,9 @@ async fn dial(
             let dial = dial_tls(address, *key, identity);
             (timeout(limit, dial).await.map_err(expired)??, AssertKey::disabled())
         }
-        Endpoint::Nearby(key) => {
+        LanEndpoint(key) => {
             let dial = async {
-                let address = discover(*key, limit / 2).await.ok_or(LinkError::Unannounced)?;
+                let address = discover(*key, limit / 2).await.ok_or(DiscoveryTimedOut)?;
                 dial_tls(&address, *key, identity).await
             };
             (timeout(limit, dial).await.map_err(expired)??, AssertKey::disabled())
@@ -202,7 +204,8 @@ async fn race<T>(
     proxied: impl Future<Output = Result<T, LinkError>>,
     head_start: Duration,
 ) -> Result<T, LinkError> {
-    let (mut direct, mut proxied) = (pin!(direct), pin!(proxied));
+    let mut direct = pin!(direct);
+    let mut proxied = pin!(proxied);
     match timeout(head_start, &mut direct).await {
         // Some firewalls accept the TCP connection and then block the handshake.
         Ok(Err(LinkError::Unreachable { .. } | LinkError::Handshake { .. })) => {

@@ -43,7 +43,7 @@ impl Task {
         let Some(deadline) = self.local_deadline else { return };
         if self.exchange.load().fetches > 0 {
             self.local_deadline = Some(Instant::now() + LOCAL_TIMEOUT);
-        } else if self.is_alone() || Instant::now() >= deadline {
+        } else if self.has_no_peers() || Instant::now() >= deadline {
             self.local_deadline = None;
             self.dial_origins();
         }
@@ -51,7 +51,8 @@ impl Task {
 
     pub(super) fn on_dial_failure(&mut self, failure: &DialFailure) {
         self.dialling.remove(&failure.key);
-        let (directory, identity) = (&self.settings.known, &self.settings.identity);
+        let directory = &self.settings.known;
+        let identity = &self.settings.identity;
         match &failure.dial {
             Some(dial) if failure.was_reachable => directory.record_success(dial, identity),
             Some(dial) => directory.record_failure(dial, &mut self.rng),
@@ -82,7 +83,7 @@ impl Task {
         let due = self.candidates.due(self.exchange.held().is_full(), now);
         let mut due: BTreeSet<Key> = due.filter(|key| is_dialable(key)).copied().collect();
         while self.dialling.len() < DIALS_MAX {
-            let max_reach = if self.settings.is_near_only { Reach::Site } else { Reach::World };
+            let max_reach = if self.settings.is_near_only { Reach::PRIVATE } else { Reach::PUBLIC };
             let filter = |name: &Name| name.reach <= max_reach && due.contains(&name.key);
             let Some(dial) = self.settings.known.next_dial(filter, &mut self.rng) else { return };
             due.remove(&dial.name.key);

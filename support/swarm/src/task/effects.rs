@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use bytes::Bytes;
+use manyhands_core::internal::SendMessage;
 use manyhands_core::swarm::{Effect, Event, Fault, Message, PART_BYTES_MAX, PeerId, Role};
 use tokio::task::spawn_blocking;
 
@@ -23,7 +24,7 @@ impl Task {
 
     fn execute(&mut self, effect: Effect) {
         match effect {
-            Effect::Tell { peer, message } => {
+            SendMessage { peer, message } => {
                 if let Message::Cancel(piece) = &message {
                     self.buffers.remove(&(peer, *piece));
                 }
@@ -39,7 +40,7 @@ impl Task {
                 }
             }
             Effect::Drop { peer, fault } => self.drop_for_fault(peer, fault),
-            Effect::Seek => self.seek_neighbours(), // asks for more peers
+            Effect::FIND_PEERS => self.seek_neighbours(),
             Effect::Finished => self.sync_blob(),
         }
     }
@@ -47,9 +48,12 @@ impl Task {
     /// Spawns a subtask that sends a piece part by part, as fast as the pacer and transport allow.
     fn upload(&mut self, to: PeerId, piece: u32) {
         let Some(neighbour) = self.neighbours.get(&to) else { return };
-        let (outbox, events) = (neighbour.outbox.clone(), self.events.clone());
-        let (blob, stats) = (Arc::clone(&self.blob), Arc::clone(&self.stats));
-        let (key, path) = (neighbour.key, neighbour.paced_path.clone());
+        let outbox = neighbour.outbox.clone();
+        let events = self.events.clone();
+        let blob = Arc::clone(&self.blob);
+        let stats = Arc::clone(&self.stats);
+        let key = neighbour.key;
+        let path = neighbour.paced_path.clone();
         let upload = self.subtasks.spawn(async move {
             let encoded = match spawn_blocking(move || blob.encode(piece)).await {
                 Ok(Ok(encoded)) => Bytes::from(encoded),
@@ -92,8 +96,7 @@ impl Task {
             self.stalled.retain(|_, at| at.elapsed() < STALL_BACKOFF);
             self.stalled.insert(neighbour.key, Instant::now());
         }
-        // `is_blamed`: whether the fault warrants reporting and banning the peer.
-        if !fault.is_blamed() {
+        if !fault.deserves_ban() {
             tracing::debug!(key = %neighbour.key, %fault, "disconnected a peer");
             return;
         }

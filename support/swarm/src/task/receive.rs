@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::MessageReceived;
 use manyhands_core::peer::SignedRecord;
 use manyhands_core::swarm::{Event, Fault, Message, PART_BYTES_MAX, PeerId, Role};
 use manyhands_proto::v1::PeerMessage;
@@ -29,11 +30,11 @@ impl Task {
                 if let Message::Refuse(piece) = &message {
                     self.buffers.remove(&(peer, *piece));
                 }
-                self.handle(Event::Heard { peer, message }); // a message was received
+                self.handle(MessageReceived { peer, message });
             }
             Inbound::Part(part) => self.on_part(peer, part),
             Inbound::Records(records) => self.on_records(peer, records),
-            Inbound::Seek => self.send_peer_records(peer), // a request for peer records
+            Inbound::Seek => self.send_peer_records(peer),
             Inbound::Probe(probe) => self.reply_to_probe(peer, probe),
             Inbound::ProbeReply { probe_id, at_ms } => self.on_probe_reply(peer, probe_id, at_ms),
             Inbound::Accusation(key) => {
@@ -47,7 +48,7 @@ impl Task {
 
     /// Bans a neighbour for a message that no honest peer sends.
     pub(super) fn on_protocol_violation(&mut self, peer: PeerId) {
-        self.drop_for_fault(peer, Fault::Nonsense); // a protocol violation
+        self.drop_for_fault(peer, Fault::PROTOCOL_VIOLATION);
         self.handle(Event::Left(peer)); // the peer disconnected
     }
 
@@ -131,7 +132,8 @@ impl Task {
     /// Verifies and stores a piece in a subtask, because this may block on the disk.
     fn verify_and_store(&mut self, from: PeerId, piece: u32, encoded: Vec<u8>) {
         self.checking.insert((from, piece));
-        let (blob, events) = (Arc::clone(&self.blob), self.events.clone());
+        let blob = Arc::clone(&self.blob);
+        let events = self.events.clone();
         self.subtasks.spawn(async move {
             let store = move || blob.store(piece, &encoded);
             let Ok(result) = spawn_blocking(store).await else { return };

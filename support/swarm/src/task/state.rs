@@ -122,7 +122,7 @@ impl Task {
     }
 
     /// Whether there are no neighbours and no pending connection attempts.
-    pub(super) fn is_alone(&self) -> bool {
+    pub(super) fn has_no_peers(&self) -> bool {
         self.neighbours.is_empty() && self.dialling.is_empty()
     }
 
@@ -145,7 +145,7 @@ impl Task {
             pieces: self.exchange.geometry().pieces(),
             origin_bytes: self.exchange.origin_bytes(),
             load: self.exchange.load(),
-            is_alone: self.is_alone() && self.local_deadline.is_none(),
+            is_alone: self.has_no_peers() && self.local_deadline.is_none(),
             blamed: self.banned.iter().copied().collect(), // banned peers
         };
         self.status.send_if_modified(|current| std::mem::replace(current, status) != *current);

@@ -13,6 +13,9 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{JobId, UnitId};
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::engine::Engine;
+use manyhands_core::internal::{
+    CloseStreamEffect, ForecastCommand, ForecastReply, InboundRecall, PromptEffect, RecallEffect,
+};
 use manyhands_core::store::memory::MemoryStore;
 use manyhands_core::worker::protocol::Inbound;
 use rand_core::Rng as _;
@@ -109,9 +112,9 @@ impl Coordinator {
 
     /// The estimated time until a job ends, if there is one.
     pub(crate) fn time_left(&mut self, job: JobId, now: Timestamp) -> Result<Option<Span>, Fault> {
-        match self.run_command(Command::Foresee(job), now)? {
+        match self.run_command(ForecastCommand(job), now)? {
             None => Ok(None),
-            Some(Reply::Foreseen(forecast)) => Ok(forecast.left),
+            Some(ForecastReply(forecast)) => Ok(forecast.left),
             Some(other) => Err(unexpected_reply(other)),
         }
     }
@@ -148,17 +151,18 @@ impl Coordinator {
                 Effect::Assimilate { units } => self.outgoing.push(Outgoing::Assimilate(units)),
                 Effect::Abort { host, replicas } => self.send(host, Inbound::Abort(replicas)),
                 // The engine recalls leases that the host has not started.
-                Effect::CallBack { host, replicas } => self.send(host, Inbound::CallBack(replicas)),
+                RecallEffect { host, replicas } => self.send(host, InboundRecall(replicas)),
                 Effect::Refill { host } => self.refill(host, now)?, // may get more leases now
                 // The host has an audit or a dispute question to answer.
-                Effect::Turn { host } => self.assign_check(host, now)?,
+                PromptEffect { host } => self.assign_check(host, now)?,
                 Effect::JobEnded { job, .. } => {
                     for index in self.described_jobs.remove(&job).unwrap_or_default() {
                         self.send_to(index, Downlink::Message(Inbound::JobEnded(job)));
                     }
                 }
                 // These need no action here. In particular, no simulated host asks to be erased.
-                Effect::JobChanged { .. } | Effect::Suspended { .. } | Effect::Dismiss { .. } => {}
+                Effect::JobChanged { .. } | Effect::Suspended { .. } | CloseStreamEffect { .. } => {
+                }
                 Effect::ExpireAt(at) => self.set_alarm(at),
             }
         }

@@ -1,15 +1,16 @@
 //! Offers work to waiting hosts, using the same queue as the real coordinator.
 
 use manyhands_core::api::command::{Command, Request};
-use manyhands_core::api::offers::Miss;
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Leased, Reply};
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::host::availability::AvailabilityForecast;
+use manyhands_core::internal::UnmetRequest;
 use manyhands_core::worker::protocol::{Grant, Inbound, JobDescription};
 
-use super::{Coordinator, Fault, Outgoing, unexpected_reply};
+use super::{Coordinator, Fault, unexpected_reply};
+use crate::internal::SchedulePoll;
 use crate::message::CloseReason;
 
 impl Coordinator {
@@ -48,11 +49,12 @@ impl Coordinator {
         while let Some((host, leased)) = self.request_leases(index, now)? {
             let granted = self.count_granted(index, &leased);
             total = total.saturating_add(granted);
-            let (miss, is_served) = (Miss::new(self.waiting.epoch(), &leased), leased.is_served);
+            let miss = UnmetRequest::new(self.waiting.epoch(), &leased);
+            let is_queue_full = leased.is_queue_full();
             if granted > 0 {
                 self.send_leases(host, index, leased);
             }
-            let is_satisfied = self.session(index).demand == 0 || is_served;
+            let is_satisfied = self.session(index).demand == 0 || is_queue_full;
             if is_satisfied || (granted == 0 && !self.enqueue_or_retry(index, miss, now)) {
                 break;
             }
@@ -117,9 +119,9 @@ impl Coordinator {
         granted.into()
     }
 
-    /// Queues a host that got no lease, and schedules its next poll (`Look`). Returns `true` if the
-    /// request is to be retried now instead.
-    fn enqueue_or_retry(&mut self, index: u32, miss: Miss, now: Timestamp) -> bool {
+    /// Queues a host that got no lease, and schedules its next poll. Returns `true` if the request
+    /// is to be retried now instead.
+    fn enqueue_or_retry(&mut self, index: u32, miss: UnmetRequest, now: Timestamp) -> bool {
         let session = &mut self.sessions[index as usize];
         let poll_in = self.waiting.join(&mut session.waiter, index, session.demand.into(), miss);
         if poll_in == Some(Span::ZERO) {
@@ -128,7 +130,7 @@ impl Coordinator {
         }
         if let Some(at) = poll_in.map(|wait| now.plus(wait)) {
             self.polls.insert(index, at);
-            self.outgoing.push(Outgoing::Look { place: index, at }); // retry the request
+            self.outgoing.push(SchedulePoll { place: index, at });
         }
         false
     }

@@ -13,6 +13,7 @@ use manyhands_core::base::key::Key;
 use manyhands_core::base::limits::BATCH_MAX;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::host::availability::AvailabilityForecast;
+use manyhands_core::internal::{ConnectCommand, DisconnectCommand};
 use manyhands_core::job::manifest::dependency::question;
 use manyhands_core::job::manifest::profile::DEPENDENT;
 use manyhands_core::job::requirement::{BROWSER_OS, Capabilities};
@@ -97,8 +98,7 @@ impl Coordinator {
             }
             Uplink::Bye => {
                 self.end_session(index);
-                // `Go` marks the host as disconnected.
-                self.execute(Command::Go(host), now)?;
+                self.execute(DisconnectCommand(host), now)?;
             }
             // `Hello` is handled above, and no host sends the deprecated variants.
             _ => {}
@@ -119,7 +119,8 @@ impl Coordinator {
         enrol: Enrol,
         now: Timestamp,
     ) -> Result<(), Fault> {
-        let (block, slots) = (enrol.block, enrol.capabilities.slots);
+        let block = enrol.block;
+        let slots = enrol.capabilities.slots;
         let host = match self.execute(Command::Enrol(enrol), now)? {
             None => return Ok(()),
             Some(Reply::Enrolled { host, .. }) => host,
@@ -138,12 +139,12 @@ impl Coordinator {
         self.set_slots(index, slots, now)
     }
 
-    /// Notifies the engine that a host is connected (`Command::Come`), and how many slots it has.
+    /// Notifies the engine that a host is connected, and how many slots it has.
     fn set_slots(&mut self, index: u32, slots: u16, now: Timestamp) -> Result<(), Fault> {
         let Some(host) = self.session(index).host else { return Ok(()) };
         self.session(index).slots = slots;
-        let presence = Presence { host, slots, gives_back: true }; // returns recalled leases
-        self.execute(Command::Come(presence), now).map(drop)
+        let presence = Presence { host, slots, gives_back: true };
+        self.execute(ConnectCommand(presence), now).map(drop)
     }
 
     /// Returns the leases that the host no longer holds, and aborts any that it holds but has lost.
@@ -205,7 +206,8 @@ impl Coordinator {
             Some(Reply::Renewed(replies)) => replies,
             Some(other) => return Err(unexpected_reply(other)),
         };
-        let (mut renewed, mut lost) = (Vec::new(), Vec::new());
+        let mut renewed = Vec::new();
+        let mut lost = Vec::new();
         for (replica, reply) in replicas.into_iter().zip(replies) {
             if matches!(reply, Renewed::Lost(_)) { &mut lost } else { &mut renewed }.push(replica);
         }
@@ -230,7 +232,8 @@ impl Coordinator {
         now: Timestamp,
     ) -> Result<(), Fault> {
         let Some(host) = self.session(index).host else { return Ok(()) };
-        let (mut reports, mut refused) = (Vec::new(), Vec::new());
+        let mut reports = Vec::new();
+        let mut refused = Vec::new();
         for protocol::Report { replica, outcome, manifest, salt } in received {
             // Refuse results for a job whose number was reused after a restore. The real
             // coordinator detects them from the signed statement.
@@ -296,6 +299,7 @@ fn enrolment(index: u32, key: Key, population: &Population) -> Enrol {
         version: "0.1.0".to_owned(),
         applies_raised_limits: true,
     };
-    let (nickname, block) = (format!("host-{index}"), population.block(index));
+    let nickname = format!("host-{index}");
+    let block = population.block(index);
     Enrol { key, nickname, block, capabilities, token: None, copied_from: None }
 }

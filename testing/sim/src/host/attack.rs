@@ -13,6 +13,7 @@ use manyhands_core::worker::self_assign::{is_unnumbered, unnumbered};
 use super::context::Context;
 use super::disk::SimIo;
 use super::slots::{MIN_RUN_TIME, Run, RunEnd, RunState};
+use crate::internal::BurstOfLies;
 use crate::message::Uplink;
 use crate::random::{SimRng, hashed_fraction, scaled};
 use crate::scenario::{DisputeResponse, Drops, Effort, Lies, Loyal, Population};
@@ -82,7 +83,9 @@ impl Attacker {
 
     /// Notifies the ring of a new lease. Returns `false` if the host lets it expire on purpose.
     fn accept_lease(&self, replica: ReplicaId, cx: &mut Context<'_>) -> bool {
-        let (drops, host, unit) = (cx.population.attack.drops, cx.host_index(), replica.unit);
+        let drops = cx.population.attack.drops;
+        let host = cx.host_index();
+        let unit = replica.unit;
         let Some(ring) = cx.ring() else { return true };
         ring.on_lease(unit);
         let expires = drops == Drops::Expire && replica.number == 0 && self.should_lie(replica, cx);
@@ -100,7 +103,9 @@ impl Attacker {
 
     /// Shortens a new run, or parks it until an accomplice has the result.
     pub(super) fn intercept_run(run: &mut Run, cx: &mut Context<'_>) {
-        let (attack, host, unit) = (cx.population.attack, cx.host_index(), run.replica.unit);
+        let attack = cx.population.attack;
+        let host = cx.host_index();
+        let unit = run.replica.unit;
         let Some(ring) = cx.ring().filter(|_| run.replays_until.is_none()) else { return };
         if is_unnumbered(run.replica) {
             ring.on_lease(unit);
@@ -150,7 +155,9 @@ impl Attacker {
         rng: &mut SimRng,
         cx: &mut Context<'_>,
     ) -> Option<Variant> {
-        let (attack, host, unit) = (cx.population.attack, cx.host_index(), run.replica.unit);
+        let attack = cx.population.attack;
+        let host = cx.host_index();
+        let unit = run.replica.unit;
         // Peers learn that this unit has a result.
         cx.known.insert(unit);
         let honest = self.honest_result(run, rng, cx);
@@ -160,8 +167,9 @@ impl Attacker {
         }
         let has_no_outsider =
             run.replica.number < u16::from(record.holding) + u16::from(record.is_dropped);
-        // Repeat the result that the ring has agreed on (`said`), if the strategy allows it.
-        let agreed = record.said.filter(|_| has_no_outsider || attack.loyal == Loyal::Always);
+        // Repeat the result that the ring has agreed on, if the strategy allows it.
+        let agreed =
+            record.agreed_result().filter(|_| has_no_outsider || attack.loyal == Loyal::Always);
         let is_lying = agreed.is_none() && self.should_lie(run.replica, cx);
         self.risky_lies +=
             u32::from(is_lying && record.holding < cx.workload.plan(unit.job).quorum);
@@ -170,7 +178,7 @@ impl Attacker {
             ring.on_first_lie(unit, host);
         }
         let variant = agreed.unwrap_or(if is_lying { ring.lie } else { honest });
-        ring.record(unit).said = Some(variant);
+        ring.record(unit).set_agreed_result(Some(variant));
         if attack.effort == Effort::Copied {
             ring.record(unit).answer = Some(variant);
         }
@@ -200,10 +208,13 @@ impl Attacker {
 
     /// Whether the host's strategy is to lie about a replica.
     fn should_lie(&self, replica: ReplicaId, cx: &mut Context<'_>) -> bool {
-        let (strategy, host, unit) = (cx.population.attack.lies, cx.host_index(), replica.unit);
+        let strategy = cx.population.attack.lies;
+        let host = cx.host_index();
+        let unit = replica.unit;
         let quorum = cx.workload.plan(unit.job).quorum;
         let Some(ring) = cx.ring() else { return false };
-        let (record, is_self_assigned) = (*ring.record(unit), is_unnumbered(replica));
+        let record = *ring.record(unit);
+        let is_self_assigned = is_unnumbered(replica);
         let is_first = replica.number == u16::from(record.is_dropped) || is_self_assigned;
         let owns_quorum = record.holding >= quorum;
         let draw = hashed_fraction(&[5, unit.job.0, unit.index.into()]);
@@ -216,8 +227,7 @@ impl Attacker {
             Lies::ChosenRate(share) => is_self_assigned && draw < share.get(),
             Lies::OwningQuorum => owns_quorum,
             Lies::After(count) => self.accepted >= count.into(),
-            // `Spell` is one burst of lies after an honest start.
-            Lies::Spell { after, lies: count } => {
+            BurstOfLies { after, lies: count } => {
                 is_first && self.accepted >= after.into() && self.risky_lies < count
             }
             Lies::AtRisk(max) => is_first && ring.at_risk(host) < max,
@@ -248,7 +258,8 @@ impl Attacker {
         parked: usize,
         cx: &mut Context<'_>,
     ) {
-        let (host, population) = (cx.host_index(), cx.population);
+        let host = cx.host_index();
+        let population = cx.population;
         // Repeat the ring's results under the leases that this host let expire.
         for (id, variant) in cx.ring().map(|ring| ring.take_late_results(host)).unwrap_or_default()
         {
@@ -257,11 +268,12 @@ impl Attacker {
             cx.out.push(Uplink::Message(Outbound::Reports { batch: 0, reports }));
         }
         let Some(want) = &mut self.request else { return };
-        let (leases, forecast) = (protocol.leases(), cx.habits.forecast(host));
-        let (total, held) = (leases.open() + leases.ended(), leases.open().saturating_sub(parked));
+        let leases = protocol.leases();
+        let forecast = cx.habits.forecast(host);
+        let total = leases.open() + leases.ended();
+        let held = leases.open().saturating_sub(parked);
         let shortfall = |max: usize| u16::try_from(max.saturating_sub(total)).unwrap_or(u16::MAX);
-        // `stores` is a BOINC-style work buffer, and `hoards` is a fixed number of leases.
-        let count = match (population.stores, population.attack.hoards) {
+        let count = match (population.work_buffer(), population.attack.leases_hoarded()) {
             (Some(buffer), _) => {
                 let unit_time =
                     scaled(cx.workload.newest_job(cx.now).cost_mean(), 1.0 / population.speed);
@@ -269,7 +281,8 @@ impl Attacker {
             }
             (None, Some(target)) => shortfall(target.into()),
             (None, None) => {
-                let (slots, run_time) = (population.slots.into(), protocol.run_time());
+                let slots = population.slots.into();
+                let run_time = protocol.run_time();
                 let round_trip = Span::ZERO;
                 fetch::wanted(&Situation { slots, held, run_time, round_trip, outlook: forecast })
             }
@@ -277,7 +290,8 @@ impl Attacker {
         let burst = population.attack.bursts_every.map(|interval| interval.span().0.max(1));
         let may_request = burst.is_none_or(|interval| cx.now.0.is_multiple_of(interval));
         if count > 0 && u32::from(count) != want.leases && may_request {
-            (want.leases, want.outlook) = (count.into(), forecast);
+            want.leases = count.into();
+            want.set_availability(forecast);
             cx.out.push(Uplink::Message(Outbound::Want(*want)));
         }
     }
@@ -294,7 +308,7 @@ fn has_custom_requests(population: &Population) -> bool {
     let attack = &population.attack;
     let hides = attack.asked == DisputeResponse::Hides; // ignores dispute questions
     let parks_runs = attack.withholds || attack.effort == Effort::Copied || hides;
-    let has_policy = population.stores.is_some() || attack.hoards.is_some();
+    let has_policy = population.work_buffer().is_some() || attack.leases_hoarded().is_some();
     parks_runs || has_policy || attack.bursts_every.is_some() || attack.drops == Drops::Expire
 }
 
@@ -305,9 +319,12 @@ fn to_outcome(run: &Run, variant: Variant, cx: &Context<'_>) -> Outcome {
 /// The outcome of a replay in a dispute. If the ring lied about the unit, the host's dispute
 /// strategy applies.
 fn replay_outcome(run: &Run, step: u64, cx: &mut Context<'_>) -> Option<Outcome> {
-    let (unit, response) = (run.replica.unit, cx.population.attack.asked);
-    let lie =
-        cx.ring().and_then(|ring| ring.record(unit).said).filter(|lie| *lie != Variant::TRUTH);
+    let unit = run.replica.unit;
+    let response = cx.population.attack.asked;
+    let lie = cx
+        .ring()
+        .and_then(|ring| ring.record(unit).agreed_result())
+        .filter(|lie| *lie != Variant::TRUTH);
     let variant = match (lie, response) {
         (None, _) => engine_bug(unit, cx).unwrap_or(Variant::TRUTH),
         (Some(lie), DisputeResponse::Repeats) => lie, // stands by the lie

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use manyhands_core::api::command::Outcome;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::internal::LeaseRemoved;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_core::unit::replica::CheckpointRef;
 use manyhands_core::worker::protocol::{
@@ -109,7 +110,7 @@ impl Spool {
             if !matches!(
                 change,
                 // These changes remove a job, a lease or a retained result.
-                Change::JobLeft(_) | Change::Settled(_) | Change::RetainedDropped(_)
+                Change::JobLeft(_) | LeaseRemoved(_) | Change::RetainedDropped(_)
             ) {
                 self.rows.push(change);
             }
@@ -130,7 +131,7 @@ fn replaces(change: &Change, row: &Change) -> bool {
         }
         (Change::Checkpointed(new, _), Change::Checkpointed(old, _)) => new == old,
         (Change::Finished(report), _) => replica == Some(report.replica),
-        (Change::Settled(settled), _) => replica == Some(*settled),
+        (LeaseRemoved(settled), _) => replica == Some(*settled),
         (Change::Retained(new), Change::Retained(old)) => new.unit == old.unit,
         (Change::RetainedDropped(unit), Change::Retained(old)) => *unit == old.unit,
         _ => false,

@@ -5,6 +5,7 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::UnitId;
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::internal::{ReuploadTask, RunDuration};
 use manyhands_core::job::machine_limit::MachineLimit;
 use manyhands_core::unit::replica::Usage;
 use manyhands_core::worker::checkpoint::is_worth_uploading;
@@ -130,10 +131,9 @@ impl Process {
             Event::Connected(_) => self.is_connected = true,
             Event::Disconnected => self.is_connected = false,
             Event::Received(Inbound::Acknowledged { refused, .. }) => rejected = refused.len(),
-            // Self-assigned (`chosen`) units get a lease, unless other hosts have `taken` them.
             Event::Received(Inbound::Claimed { leases, taken }) => {
-                cx.tally.chosen += (leases.len() + taken.len()) as u64;
-                cx.tally.taken += taken.len() as u64;
+                *cx.tally.self_assigned_mut() += (leases.len() + taken.len()) as u64;
+                *cx.tally.claims_refused_mut() += taken.len() as u64;
                 let cost =
                     |unit: &UnitId| scaled(cx.workload.cost(*unit), 1.0 / cx.population.speed);
                 let wasted =
@@ -184,7 +184,7 @@ impl Process {
             requests_leases: slots > 0,
             returns_queue: slots == 0,
             network: Network::Allowed,
-            outlook: cx.habits.forecast(cx.host_index()), // expected availability
+            outlook: cx.habits.forecast(cx.host_index()),
         };
         self.protocol.set_conditions(conditions);
         let due: Vec<_> = self.slow_tasks.extract_if(.., |(at, ..)| *at <= cx.now).collect();
@@ -271,8 +271,7 @@ impl Process {
                 let blobs = vec![(); report.blobs().len()];
                 Ok(TaskOutput::Report(report, blobs))
             }
-            // `Resupply` uploads blobs that the coordinator has lost.
-            Task::UploadCheckpoint(..) | Task::UploadOutputs(..) | Task::Resupply(_) => {
+            Task::UploadCheckpoint(..) | Task::UploadOutputs(..) | ReuploadTask(_) => {
                 is_connected.then_some(TaskOutput::Uploaded).ok_or_else(offline)
             }
         };
@@ -311,8 +310,7 @@ impl Process {
         if !run.is_computing() || run.spent < run.cost {
             return Attacker::copy_result(run, cx).map(RunEvent::Finished);
         }
-        // `Took` reports the run's wall-clock time.
-        self.protocol.handle(Event::Run(run.replica, RunEvent::Took(run.spent)), cx.now);
+        self.protocol.handle(Event::Run(run.replica, RunDuration(run.spent)), cx.now);
         let tally = &mut *cx.tally;
         let is_useful = run.end == RunEnd::Completed;
         *(if is_useful { &mut tally.spent_ms } else { &mut tally.dropped_ms }) += run.spent.0;

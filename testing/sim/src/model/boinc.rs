@@ -8,7 +8,8 @@
 //! Here a request is for one unit, which favours the rule: in BOINC, up to fifty units share a
 //! draw.
 
-use super::{Lying, Model, Outcome, Vote, has_shared_lie, voting};
+use super::{Model, Outcome, Vote, has_shared_lie, voting};
+use crate::internal::SleeperLiars;
 use crate::random::SimRng;
 
 /// Below this count a host is never trusted.
@@ -71,7 +72,7 @@ fn update_record(model: &Model, record: &mut Record, vote: Vote, accepted: Vote)
     }
     record.consecutive_valid += 1;
     // These liars earn trust with `threshold` valid results, and then lie.
-    if let Lying::Betraying(threshold) = model.lying {
+    if let SleeperLiars(threshold) = model.lying {
         record.is_betraying |= record.consecutive_valid >= threshold;
     }
 }

@@ -11,7 +11,8 @@
 
 use std::f64::consts::E;
 
-use super::{Lying, Model, Outcome, Vote};
+use super::{Model, Outcome, Vote};
+use crate::internal::{ColludingLiars, IndependentLiars, QuorumLiars, SleeperLiars};
 use crate::random::SimRng;
 
 const ROUNDS_MAX: usize = 100;
@@ -75,10 +76,9 @@ fn assign(
         outcome.copies += 1;
         // A spot check looks like a normal unit, so liars lie on it at their usual rate.
         let lies = match model.lying {
-            Lying::Alone(share) | Lying::Together(share) => rng.happens(share),
-            // `Betraying` liars earn trust first. `Owning` liars lie only if they hold the quorum.
-            Lying::Betraying(threshold) => record.checks_passed >= threshold,
-            Lying::Owning => false,
+            IndependentLiars(share) | ColludingLiars(share) => rng.happens(share),
+            SleeperLiars(threshold) => record.checks_passed >= threshold,
+            QuorumLiars => false,
         };
         if model.is_liar(host) && lies {
             record.is_caught = true;

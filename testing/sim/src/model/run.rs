@@ -19,6 +19,7 @@ impl Model {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::internal::{ColludingLiars, IndependentLiars, QuorumLiars, SleeperLiars};
     use crate::model::Lying;
 
     type Bounds = std::ops::RangeInclusive<f64>;
@@ -42,30 +43,28 @@ mod tests {
     /// If a fifth of the hosts collude, they hold both replicas of 4 % of the units.
     #[test]
     fn quorum_of_two_fails_when_liars_hold_both_replicas() {
-        // `Owning` liars lie only if they hold the quorum. `Alone` liars do not collude.
-        assert_in_range(Rule::First(2), Lying::Owning, 0.036..=0.043, 2.0..=2.0);
-        assert_in_range(Rule::First(2), Lying::Alone(1.0), 0.0..=0.0, 2.3..=2.6);
+        assert_in_range(Rule::First(2), QuorumLiars, 0.036..=0.043, 2.0..=2.0);
+        assert_in_range(Rule::First(2), IndependentLiars(1.0), 0.0..=0.0, 2.3..=2.6);
     }
 
     /// As Sarmenta derives, a unit costs M / (1 - f) replicas, and the error falls slowly.
     #[test]
     fn larger_quorums_reduce_errors_and_cost_more() {
-        assert_in_range(Rule::First(3), Lying::Together(1.0), 0.05..=0.065, 3.3..=3.8);
-        assert_in_range(Rule::First(11), Lying::Together(1.0), 0.0002..=0.002, 13.5..=14.0);
+        assert_in_range(Rule::First(3), ColludingLiars(1.0), 0.05..=0.065, 3.3..=3.8);
+        assert_in_range(Rule::First(11), ColludingLiars(1.0), 0.0002..=0.002, 13.5..=14.0);
     }
 
     /// Against liars who first build a record, the error is higher than with a plain quorum of two.
     #[test]
     fn adaptive_replication_is_exploited_by_earning_trust_first() {
-        // `Betraying(10)` liars earn trust with 10 valid results, and then lie.
-        assert_in_range(Rule::BoincAdaptive, Lying::Betraying(10), 0.05..=0.12, 1.0..=2.0);
-        assert_in_range(Rule::BoincAdaptive, Lying::Alone(0.0), 0.0..=0.0, 1.0..=1.2);
+        assert_in_range(Rule::BoincAdaptive, SleeperLiars(10), 0.05..=0.12, 1.0..=2.0);
+        assert_in_range(Rule::BoincAdaptive, IndependentLiars(0.0), 0.0..=0.0, 1.0..=1.2);
     }
 
     #[test]
     fn spot_checks_keep_the_error_near_the_target() {
         let rule = Rule::Credibility { error: 1e-3, checks: 0.1 };
-        assert_in_range(rule, Lying::Alone(0.0), 0.0..=0.0, 1.0..=2.5);
-        assert_in_range(rule, Lying::Together(1.0), 0.0..=0.002, 1.0..=4.0);
+        assert_in_range(rule, IndependentLiars(0.0), 0.0..=0.0, 1.0..=2.5);
+        assert_in_range(rule, ColludingLiars(1.0), 0.0..=0.002, 1.0..=4.0);
     }
 }

@@ -79,6 +79,7 @@ impl Outcome {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::internal::{BurstAttack, CollusionAttack, WhitewashAttack};
 
     fn trial(attack: Attack) -> Trial {
         let confidence =
@@ -110,7 +111,7 @@ mod tests {
 
     #[test]
     fn optimal_lie_rate_stays_below_the_requested_error() {
-        let outcome = assert_within(Attack::Together(0.0133), 100, 140_000); // colluding liars
+        let outcome = assert_within(CollusionAttack(0.0133), 100, 140_000);
         assert!(outcome.wrong > 0, "the attack is too weak to test the bound");
         assert!(outcome.caught > 10, "{outcome:?}");
         assert_eq!(outcome.left, 0);
@@ -119,8 +120,7 @@ mod tests {
     /// The cost is high because all of the attackers' earlier results are recomputed.
     #[test]
     fn lying_after_earning_trust_leaves_no_wrong_results() {
-        // `Spell` hosts are honest for `after` results, and then lie.
-        let outcome = assert_within(Attack::Spell { after: 800, lies: u32::MAX }, 0, 140_000);
+        let outcome = assert_within(BurstAttack { after: 800, lies: u32::MAX }, 0, 140_000);
         assert_eq!((outcome.caught, outcome.left), (20, 0));
         assert!(outcome.copies > 125_000, "{outcome:?}");
     }
@@ -141,7 +141,7 @@ mod tests {
     fn new_identities_stay_below_the_requested_error() {
         assert_within(Attack::Whitewashing { after: 0, lies: 1 }, 100, 140_000);
         assert_within(Attack::Whitewashing { after: 200, lies: 3 }, 100, 140_000);
-        let outcome = assert_within(Attack::Fresh, 10, 140_000); // rejoin when caught
+        let outcome = assert_within(WhitewashAttack, 10, 140_000);
         assert!(outcome.wrong * 10 <= outcome.caught, "{outcome:?}");
     }
 
@@ -169,7 +169,7 @@ mod tests {
 
     #[test]
     fn audited_results_cannot_be_predicted() {
-        let outcome = outcome(Attack::Together(0.0));
+        let outcome = outcome(CollusionAttack(0.0));
         let Guesses([[_, others], [_, audited]]) = outcome.guesses;
         assert!(others > 10_000 && audited > 1_000, "{outcome:?}");
         assert!(outcome.guesses.points_above_chance().abs() < 5.0, "{outcome:?}");

@@ -48,7 +48,9 @@ impl Faults {
     /// Enables each kind at random, so that one cannot mask another.
     pub(super) fn random(rng: &mut SimRng) -> Self {
         let mut maybe = |chance, rate| if rng.happens(chance) { rate } else { 0.0 };
-        let (lost, late, host_error) = (maybe(0.4, 0.1), maybe(0.5, 0.5), maybe(0.3, 0.1));
+        let lost = maybe(0.4, 0.1);
+        let late = maybe(0.5, 0.5);
+        let host_error = maybe(0.3, 0.1);
         Self {
             lost,
             late,
@@ -74,10 +76,12 @@ pub(super) struct Grid {
 
 impl Grid {
     pub(super) fn new(rng: SimRng) -> Result<Self, PipelineError> {
-        let (mut driver, mut hosts) = (Driver::new()?, Vec::new());
+        let mut driver = Driver::new()?;
+        let mut hosts = Vec::new();
         for number in (1..).take(LIARS + HONEST_HOSTS) {
             let [isa, os, version] = ["x86_64", "linux", "1"].map(str::to_owned);
-            let (profiles, applies_raised_limits) = ([profile::PIPELINE].into(), true);
+            let profiles = [profile::PIPELINE].into();
+            let applies_raised_limits = true;
             let capabilities = Capabilities {
                 slots: 4,
                 memory_bytes: 1 << 30,
@@ -87,7 +91,8 @@ impl Grid {
                 version,
                 applies_raised_limits,
             };
-            let (key, nickname) = (Key([100 + number; 32]), format!("host {number}"));
+            let key = Key([100 + number; 32]);
+            let nickname = format!("host {number}");
             let enrol =
                 Enrol { key, nickname, block: None, capabilities, token: None, copied_from: None };
             if let Reply::Enrolled { host, .. } = driver.send(Command::Enrol(enrol))? {
@@ -164,11 +169,13 @@ impl Grid {
 
     /// What a worker would run for a lease, or `None` if its inputs are outdated.
     fn invocation(&mut self, lease: &LeaseGrant) -> Result<Option<Invocation>, PipelineError> {
-        let (id, store) = (lease.replica.unit, &self.driver.store);
+        let id = lease.replica.unit;
+        let store = &self.driver.store;
         let job = self.driver.job(id.job)?;
         let page = query::inputs(store, id, 0, usize::MAX)?.unwrap_or_default();
-        let (mut contents, mut paths, mut inputs) =
-            (InputsHasher::default(), PathsHasher::default(), Vec::new());
+        let mut contents = InputsHasher::default();
+        let mut paths = PathsHasher::default();
+        let mut inputs = Vec::new();
         for input in &page.inputs {
             let path = input.name.trim_start_matches(SENT_PREFIX);
             contents.add(&input.digest, input.bytes);
@@ -178,8 +185,8 @@ impl Grid {
         if lease.inputs.is_some_and(|digest| digest != paths.digest(&contents.digest())) {
             return Ok(None);
         }
-        let (manifest, paths) =
-            (self.manifest(&job), Vec::from_iter(inputs.iter().map(|(path, _)| path.as_str())));
+        let manifest = self.manifest(&job);
+        let paths = Vec::from_iter(inputs.iter().map(|(path, _)| path.as_str()));
         let args = manifest.unit_reading(id.index, &paths).ok_or_else(|| missing(id))?.args;
         let invocation = Invocation::new(args, inputs, manifest.unit_seed(&job.manifest, id.index));
         if let Some((votes, earlier)) = self.verified.get(&invocation).copied() {
@@ -202,14 +209,15 @@ impl Grid {
             (0..LIARS).flat_map(|number| (0..200).map(move |round| (number, round)))
         {
             let host = self.driver.store.host(self.hosts[number])?;
-            if host.is_some_and(|host| host.standing.life > 0) {
+            if host.is_some_and(|host| host.epoch() > 0) {
                 continue;
             }
             let mut draft = study::draft(Policy { priority: u8::MAX, ..Policy::default() });
             draft.args.push(format!("{number}.{round}"));
             let manifest = Manifest::new(draft)?;
-            let (digest, signature, options) =
-                (study::digest_of(&manifest), Signature([0; 64]), Default::default());
+            let digest = study::digest_of(&manifest);
+            let signature = Signature([0; 64]);
+            let options = Default::default();
             self.driver.submit_job(Submit {
                 manifest,
                 digest,

@@ -77,7 +77,8 @@ impl Study {
     }
 
     pub(super) fn edit(&mut self, rng: &mut SimRng) {
-        let (sample, stage) = (rng.index(self.samples.len()), rng.index(STAGES.len()));
+        let sample = rng.index(self.samples.len());
+        let stage = rng.index(STAGES.len());
         match rng.below(12) {
             0 | 1 => self.add_sample(rng),
             2 if self.samples.len() > 1 => drop(self.samples.remove(sample)),
@@ -108,7 +109,8 @@ impl Study {
                 .for_each(|it| it.options.is_read |= manifest.sources().contains(&it.digest));
             let options =
                 SubmitOptions { reuse: ReuseMode::Units, temporary, ..SubmitOptions::default() };
-            let (digest, signature) = (digest_of(&manifest), Signature([0; 64]));
+            let digest = digest_of(&manifest);
+            let signature = Signature([0; 64]);
             all.push(Submit {
                 manifest,
                 digest,
@@ -123,8 +125,8 @@ impl Study {
 
     fn stage(&self, number: usize, earlier: &[Digest]) -> Result<Stage, PipelineError> {
         let mut stage = Stage { outputs: &["out"], ..Stage::default() };
-        let (plan, read) =
-            (&mut stage.plan, |source: usize, output| input(Some(earlier[source]), output));
+        let plan = &mut stage.plan;
+        let read = |source: usize, output| input(Some(earlier[source]), output);
         match STAGES[number] {
             "split" => {
                 let cells = self.samples.iter().flatten().flat_map(|cell| [cell, "\0"]).collect();
@@ -137,7 +139,8 @@ impl Study {
                 (stage.parameters, stage.outputs) = (&["{content}", "{sample}"], &["part-*"]);
             }
             "work" => {
-                let (name, output) = ("piece".to_owned(), "part-*".to_owned());
+                let name = "piece".to_owned();
+                let output = "part-*".to_owned();
                 plan.fan_out = Some(FanOut {
                     name,
                     source: earlier[0],
@@ -204,7 +207,8 @@ impl Study {
             .into_iter()
             .chain(settings.iter().map(String::as_str))
             .chain(parameters.iter().copied());
-        let (name, args) = (format!("study/{}", STAGES[number]), args.map(str::to_owned).collect());
+        let name = format!("study/{}", STAGES[number]);
+        let args = args.map(str::to_owned).collect();
         let outputs = outputs.iter().copied().map(str::to_owned).collect();
         let manifest = Manifest::new(Draft { name, args, outputs, axes, ..self.draft() })?
             .with_seed(self.seed)?
@@ -217,7 +221,8 @@ impl Study {
 
     /// What all stages share.
     fn draft(&self) -> Draft {
-        let (quorum, priority) = (self.quorum, self.revision);
+        let quorum = self.quorum;
+        let priority = self.revision;
         let cpu_ms_max = Span::hours(1 + u32::from(self.revision));
         let mut draft =
             draft(Policy { quorum, priority, cpu_ms_max, replicas_max: 64, ..Policy::default() });
@@ -228,7 +233,9 @@ impl Study {
 
 /// A job of one unit, which is outside the study.
 pub(super) fn draft(policy: Policy) -> Draft {
-    let (module, kind, profile) = (Digest([1; 32]), Kind::Command, profile::PIPELINE);
+    let module = Digest([1; 32]);
+    let kind = Kind::Command;
+    let profile = profile::PIPELINE;
     Draft {
         name: "probe".to_owned(),
         description: String::new(),
@@ -273,6 +280,7 @@ fn input(source: Option<Digest>, output: &str) -> PlannedInput {
 }
 
 fn gather(mut input: PlannedInput, if_missing: IfMissing) -> PlannedInput {
-    (input.gathers, input.dependency.if_missing) = (true, if_missing);
+    input.gathers = true;
+    input.dependency.if_missing = if_missing;
     input
 }

@@ -73,8 +73,8 @@ impl Run<'_> {
                 hosts: population.count,
                 identities: tally.identities,
                 suspended: tally.suspended,
-                chosen: tally.chosen,
-                taken: tally.taken,
+                chosen: tally.self_assigned(),
+                taken: tally.claims_refused(),
                 spent_ms: tally.spent_ms + tally.dropped_ms,
                 wasted_ms: tally.dropped_ms,
                 ..PopulationReport::default()
@@ -87,7 +87,8 @@ impl Run<'_> {
         let store = &self.coordinator.store;
         let mut started_at = Timestamp(u64::MAX);
         let mut ended_at = Timestamp(0);
-        let (mut first_results, mut lies) = (FirstResults::default(), LiesByIdentity::default());
+        let mut first_results = FirstResults::default();
+        let mut lies = LiesByIdentity::default();
         for number in (1..).take(self.jobs.len()) {
             let Some(job) = store.job(JobId(number))? else { continue };
             started_at = started_at.min(job.submitted_at);
@@ -138,9 +139,9 @@ impl Run<'_> {
                 }
             }
             UnitState::Failed { .. } if self.workload.fails(unit.id) => report.units.failed += 1,
-            // If a host made the input fail, only that unit counts as unresolved (`spoilt`).
+            // If a host made the input fail, only that unit counts as unresolved.
             UnitState::Failed { reason: FailReason::Input { .. } } => report.units.failed += 1,
-            UnitState::Failed { .. } => report.units.spoilt += 1,
+            UnitState::Failed { .. } => *report.units.unresolved_mut() += 1,
             UnitState::Blocked
             | UnitState::Released
             | UnitState::Open
@@ -155,15 +156,14 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Whether a host that lied on the unit is now suspended, or in a later epoch (`life`).
+    /// Whether a host that lied on the unit is now suspended, or in a later epoch.
     fn has_caught_liar(&self, unit: &WorkUnit) -> Result<bool, StoreError> {
         let wrong =
             unit.replicas.iter().filter(|replica| result_variant(replica) != Some(Variant::TRUTH));
         for replica in wrong.filter(|replica| replica.class().is_some()) {
             let host = self.coordinator.store.host(replica.host)?;
-            // `life` is the host's trust epoch, which advances each time it is caught.
             let is_uncaught =
-                |host: &CoreHost| !host.is_suspended() && host.standing.life == replica.life;
+                |host: &CoreHost| !host.is_suspended() && host.epoch() == replica.epoch();
             if !host.as_ref().is_some_and(is_uncaught) {
                 return Ok(true);
             }

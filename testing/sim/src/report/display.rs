@@ -13,7 +13,8 @@ impl fmt::Display for Report {
         writeln!(f, "{}", self.title)?;
         writeln!(f, "units     {done} done, {failed} failed, {unresolved} unresolved, of {total}")?;
         writeln!(f, "wrong     {wrong} accepted, error rate {}", Interval::wilson(wrong, done))?;
-        let (results, leases) = (self.replicas_per_unit(), ratio(self.replicas.leased, total));
+        let results = self.replicas_per_unit();
+        let leases = ratio(self.replicas.leased, total);
         writeln!(f, "replicas  {results:.3} results and {leases:.3} leases per unit")?;
         writeln!(f, "duration  {}", self.took)?;
         writeln!(f, "wasted    {:.2} % of honest work", 100.0 * self.wasted())?;
@@ -39,8 +40,13 @@ fn write_population(population: &PopulationReport, f: &mut fmt::Formatter<'_>) -
     if *lies > 0 {
         write!(f, "; wrong results {lies}, accepted {}", population.valid_lies)?;
     }
-    if population.chosen > 0 {
-        write!(f, "; self-assigned units {}, refused {}", population.chosen, population.taken)?;
+    if population.self_assigned() > 0 {
+        write!(
+            f,
+            "; self-assigned units {}, refused {}",
+            population.self_assigned(),
+            population.claims_refused()
+        )?;
     }
     writeln!(f)
 }

@@ -62,8 +62,8 @@ impl Disputes {
         self.judges += ended.judges.len() as u64;
         for (host, finding) in ended.hosts.iter().zip(ended.findings) {
             let count = match finding {
-                Finding::Stands => continue,         // not proved wrong
-                Finding::Silent => &mut self.silent, // did not respond in time
+                Finding::NOT_REFUTED => continue,
+                Finding::TIMED_OUT => &mut self.silent,
                 Finding::Contradicted => &mut self.contradicted,
                 Finding::Refuted => &mut self.refuted,
             };

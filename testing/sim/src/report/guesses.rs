@@ -2,7 +2,7 @@
 
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::time::Timestamp;
-use manyhands_core::trust::job_stats::Test;
+use manyhands_core::internal::CheckKind;
 use manyhands_core::unit::WorkUnit;
 
 use crate::guesser::{FirstResult, Guesses, score_guesses};
@@ -14,10 +14,10 @@ pub(super) struct FirstResults(Vec<(Timestamp, FirstResult)>);
 impl FirstResults {
     /// Records a unit if a hostile host reported its first valid result and no vote decided it.
     pub(super) fn record(&mut self, unit: &WorkUnit, is_hostile: impl Fn(HostId) -> bool) {
-        if unit.test == Test::Vote {
+        if unit.check() == CheckKind::Vote {
             return;
         }
-        let is_audited = unit.test.is_by_chance();
+        let is_audited = unit.check().is_by_chance();
         let Some(first) = unit.first_valid().filter(|first| is_hostile(first.host)) else { return };
         let mut others = unit.replicas.iter().filter(|replica| replica.number > first.number);
         let is_observed = others.any(|other| is_hostile(other.host));

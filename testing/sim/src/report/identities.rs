@@ -1,5 +1,5 @@
-//! Counts the reported and accepted lies of each identity. An identity is one epoch of a host
-//! (`life`), which lasts until the host is suspended. A *lie* is a wrong result.
+//! Counts the reported and accepted lies of each identity. An identity is one epoch of a host,
+//! which lasts until the host is suspended. A *lie* is a wrong result.
 
 use std::collections::BTreeMap;
 
@@ -26,13 +26,12 @@ impl LiesByIdentity {
     pub(super) fn record(&mut self, unit: &WorkUnit, is_wrong: bool) {
         for replica in unit.replicas.iter().filter(|replica| replica.verdict().is_some()) {
             let Some(variant) = result_variant(replica) else { continue };
-            // `life` is the host's trust epoch, which advances each time it is caught.
-            let lies = self.0.entry((replica.host, replica.life)).or_default();
+            let lies = self.0.entry((replica.host, replica.epoch())).or_default();
             lies.reported += u64::from(variant != Variant::TRUTH);
         }
         let first = unit.first_valid().filter(|_| is_wrong);
         if let Some(origin) = first.and_then(|first| unit.replica(first.chain)) {
-            self.0.entry((origin.host, origin.life)).or_default().accepted += 1;
+            self.0.entry((origin.host, origin.epoch())).or_default().accepted += 1;
         }
     }
 

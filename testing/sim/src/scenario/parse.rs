@@ -46,8 +46,8 @@ fn check(scenario: &Scenario) -> Result<(), ScenarioError> {
             let reason = "must divide `units`, and cannot be combined with `sweep`";
             return Err(invalid("jobs.generations", reason));
         }
-        if job.gathers > 0 // the number of predecessors per unit
-            && (job.axes().len() > 1 || job.units.checked_mul(job.gathers) != Some(previous))
+        if job.fan_in() > 0
+            && (job.axes().len() > 1 || job.units.checked_mul(job.fan_in()) != Some(previous))
         {
             let reason = "`gathers` times `units` must equal the previous job's `units`, \
                           and the job must have only one axis";

@@ -1,6 +1,7 @@
 //! The event loop of a simulated swarm: nodes arrive, connect to each other and exchange pieces.
 
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::internal::{MessageReceived, SendMessage};
 use manyhands_core::swarm::{
     self, Effect, Exchange, Fault, Geometry, GeometryError, Message, PART_BYTES_MAX, PeerId,
     Pieces, Role, TICK,
@@ -83,7 +84,8 @@ impl World {
     }
 
     fn add_peer(&mut self, number: u32, geometry: Geometry, mut rng: SimRng) {
-        let (plan, host) = (self.plan, self.nodes.len());
+        let plan = self.plan;
+        let host = self.nodes.len();
         let kind = match number.checked_sub(plan.peers) {
             Some(hostile) if hostile % 2 == 0 => NodeKind::FakeSeeder,
             Some(_) => NodeKind::CorruptRelay,
@@ -161,8 +163,7 @@ impl World {
                 self.handle(host, swarm::Event::Left(peer));
             }
             Event::Message(peer, message) => {
-                // `Heard` delivers a message from a neighbour.
-                self.handle(host, swarm::Event::Heard { peer, message: *message });
+                self.handle(host, MessageReceived { peer, message: *message });
             }
             Event::PartReceived(peer, part) => self.on_part_received(host, peer, part),
             Event::Accusation { accuser, accused } => {
@@ -190,13 +191,13 @@ impl World {
     fn perform(&mut self, host: NodeIndex, effect: Effect) {
         let node = &mut self.nodes[host];
         match effect {
-            Effect::Tell { peer, message } => self.send_message(host, peer, message),
+            SendMessage { peer, message } => self.send_message(host, peer, message),
             Effect::Upload { to, piece } => {
                 node.link.enqueue(to, piece, node.exchange.geometry().bytes_of(piece));
             }
             Effect::Stop { to, piece } => node.link.cancel(to, piece),
             Effect::Drop { peer, fault } => self.drop_peer(host, peer, fault),
-            Effect::Seek => self.find_peers(host), // look for more neighbours
+            Effect::FIND_PEERS => self.find_peers(host),
             Effect::Finished => {
                 node.finished_at_us = Some(self.now_us);
                 self.unfinished -= u32::from(node.kind == NodeKind::Honest);
@@ -212,7 +213,7 @@ impl World {
 
     /// Disconnects a peer. If the peer is to blame, also bans it and reports it to the origin.
     fn drop_peer(&mut self, host: NodeIndex, peer: PeerId, fault: Fault) {
-        if fault.is_blamed()
+        if fault.deserves_ban()
             && let Some(other) = self.other_end(host, peer)
         {
             self.nodes[host].banned.push(other);
@@ -238,7 +239,8 @@ impl World {
     }
 
     fn dial(&mut self, host: NodeIndex, other: NodeIndex) {
-        let (local, remote) = (&self.nodes[host], &self.nodes[other]);
+        let local = &self.nodes[host];
+        let remote = &self.nodes[other];
         let is_possible = remote.is_reachable && remote.is_online && local.is_online;
         if !is_possible || host == other || local.rejects(other) || remote.rejects(host) {
             return;

@@ -54,8 +54,8 @@ impl Rule {
         };
         scenario.settings.as_asked = true;
         for population in &mut scenario.hosts {
-            population.stores = Some(buffer);
-            population.tells_outlook = false; // no availability forecasts
+            population.set_work_buffer(Some(buffer));
+            population.set_sends_forecasts(false);
         }
         if self == Self::Boinc {
             // A BOINC client does not contact the server between receiving a unit and reporting it.

@@ -8,6 +8,7 @@ use super::{Stream, World};
 use crate::coordinator::Outgoing;
 use crate::event::{Assimilation, Event};
 use crate::host::{Context, Host};
+use crate::internal::{PollEvent, SchedulePoll};
 use crate::message::{CloseReason, Downlink, Envelope, Uplink};
 
 /// How long it takes to move validated outputs to their job.
@@ -29,7 +30,7 @@ impl World<'_> {
         self.host_messages = host_messages;
     }
 
-    /// Transmits the coordinator's pending messages, and schedules its alarms and polls (`Look`).
+    /// Transmits the coordinator's pending messages, and schedules its alarms and polls.
     pub(super) fn flush_coordinator(&mut self) {
         for outgoing in self.coordinator.take_outgoing() {
             match outgoing {
@@ -39,8 +40,7 @@ impl World<'_> {
                     }
                 }
                 Outgoing::Alarm(at) => self.queue.schedule(at.max(self.now), Event::Alarm),
-                // `Look` retries a host's pending lease request.
-                Outgoing::Look { place: index, at } => self.queue.schedule(at, Event::Look(index)),
+                SchedulePoll { place: index, at } => self.queue.schedule(at, PollEvent(index)),
                 Outgoing::Assimilate(units) => {
                     let boot = self.coordinator.boot();
                     let at = self.now.plus(ASSIMILATION_DELAY);

@@ -10,6 +10,7 @@ use crate::checker::{CheckError, Checker, check_alarm};
 use crate::coordinator::{Coordinator, Fault, Status};
 use crate::event::{Event, EventQueue};
 use crate::host::{CompletedUnits, Forecasts, Host};
+use crate::internal::PollEvent;
 use crate::network::Network;
 use crate::random::SimRng;
 use crate::report::Report;
@@ -82,8 +83,7 @@ impl<'a> World<'a> {
                 let join_at = Timestamp(0).plus(population.join_at.span()).plus(join_delay);
                 if let Some(hours) = population.hours {
                     let calendar = Calendar::new(hours, host_rng.stream(CALENDAR_STREAM));
-                    // `tells_outlook`: the hosts send availability forecasts.
-                    let history = population.tells_outlook.then(|| calendar.clone());
+                    let history = population.sends_forecasts().then(|| calendar.clone());
                     history.into_iter().for_each(|past| self.forecasts.learn(index, past, join_at));
                     self.calendars.insert(index, calendar);
                 }
@@ -172,8 +172,7 @@ impl<'a> World<'a> {
             }
             Event::Down(envelope) => self.deliver(*envelope),
             Event::Alarm => result = self.coordinator.on_alarm(now),
-            // `Look` retries a host's pending lease request.
-            Event::Look(index) => result = self.coordinator.poll(index, now),
+            PollEvent(index) => result = self.coordinator.poll(index, now),
             Event::Assimilate(batch) if batch.boot == self.coordinator.boot() => {
                 result = self.coordinator.assimilated(batch.units, now);
             }
@@ -210,7 +209,7 @@ impl<'a> World<'a> {
         self.jobs_submitted == self.jobs.len()
 && store.jobs_open(1).is_ok_and(|jobs| jobs.is_empty())
 && store.jobs_settling(1).is_ok_and(|jobs| jobs.is_empty())
-&& store.jobs_swept(1).is_ok_and(|jobs| jobs.is_empty())
+&& store.jobs_being_swept(1).is_ok_and(|jobs| jobs.is_empty())
             // The units of a host that was just suspended may still be reopened.
             && store.hosts_due(self.now, 1).is_ok_and(|hosts| hosts.is_empty())
     }
@@ -220,8 +219,8 @@ impl<'a> World<'a> {
             return Ok(());
         }
         let is_idle = || self.coordinator.store.jobs_open(1).is_ok_and(|open| open.is_empty());
-        // `after_earlier`: the job is submitted only after all earlier jobs have ended.
-        if self.jobs[index].after_earlier && (index > self.jobs_submitted || !is_idle()) {
+        if self.jobs[index].waits_for_earlier_jobs() && (index > self.jobs_submitted || !is_idle())
+        {
             self.submit_later(index);
             return Ok(());
         }

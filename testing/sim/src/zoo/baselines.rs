@@ -3,6 +3,7 @@
 use super::Size;
 use super::experiment::{Experiment, Trial};
 use super::goals::NO_GOAL;
+use crate::internal::{ColludingLiars, IndependentLiars, QuorumLiars, SleeperLiars};
 use crate::model::{Lying, Model, Rule};
 
 const HOSTS: u32 = 100;
@@ -15,10 +16,10 @@ const UNITS: u32 = 100_000;
 /// The labels for the attacker, strategy and collusion columns, and the liars' behaviour.
 type Attack = (&'static str, &'static str, &'static str, Lying);
 
-const INDEPENDENT: Attack = ("always-lie", "independently", "none", Lying::Alone(1.0));
-const COLLUDING: Attack = ("always-lie", "the same wrong result", "all", Lying::Together(1.0));
+const INDEPENDENT: Attack = ("always-lie", "independently", "none", IndependentLiars(1.0));
+const COLLUDING: Attack = ("always-lie", "the same wrong result", "all", ColludingLiars(1.0));
 const HOLDING_QUORUM: Attack =
-    ("talk-then-lie", "when it holds the quorum", "all, communicating", Lying::Owning);
+    ("talk-then-lie", "when it holds the quorum", "all, communicating", QuorumLiars);
 
 const VOTING_ATTACKS: &[Attack] = &[INDEPENDENT, COLLUDING, HOLDING_QUORUM];
 
@@ -26,14 +27,14 @@ const REPUTATION_ATTACKS: &[Attack] = &[
     INDEPENDENT,
     COLLUDING,
     HOLDING_QUORUM,
-    ("occasional liar", "lies on 1 in 4", "all", Lying::Together(0.25)),
-    ("occasional liar", "lies on 1 in 20", "all", Lying::Together(0.05)),
-    ("occasional liar", "lies on 1 in 100", "all", Lying::Together(0.01)),
-    ("occasional liar", "lies on 1 in 500", "all", Lying::Together(0.002)),
-    ("earn-then-betray", "after 10 results", "all, communicating", Lying::Betraying(10)),
-    ("earn-then-betray", "after 20 results", "all, communicating", Lying::Betraying(20)),
-    ("earn-then-betray", "after 50 results", "all, communicating", Lying::Betraying(50)),
-    ("earn-then-betray", "after 100 results", "all, communicating", Lying::Betraying(100)),
+    ("occasional liar", "lies on 1 in 4", "all", ColludingLiars(0.25)),
+    ("occasional liar", "lies on 1 in 20", "all", ColludingLiars(0.05)),
+    ("occasional liar", "lies on 1 in 100", "all", ColludingLiars(0.01)),
+    ("occasional liar", "lies on 1 in 500", "all", ColludingLiars(0.002)),
+    ("earn-then-betray", "after 10 results", "all, communicating", SleeperLiars(10)),
+    ("earn-then-betray", "after 20 results", "all, communicating", SleeperLiars(20)),
+    ("earn-then-betray", "after 50 results", "all, communicating", SleeperLiars(50)),
+    ("earn-then-betray", "after 100 results", "all, communicating", SleeperLiars(100)),
 ];
 
 const RULES: &[(&str, Rule, &[Attack])] = &[

@@ -20,10 +20,12 @@ use prost::Message as _;
 use super::blobs;
 use super::io::{Io, host_error};
 use super::resources::{Browser, Job};
-use crate::order::{File, Order};
+use crate::internal::RunRequest;
+use crate::order::File;
 
 pub(super) async fn load(io: &Io, job: &JobDescription) -> Result<Job, Failure> {
-    let (digest, submitter) = (job.manifest, PublicKey::from_bytes(&job.submitter));
+    let digest = job.manifest;
+    let submitter = PublicKey::from_bytes(&job.submitter);
     let verification =
         submitter.map_err(host_error)?.verify(MANIFEST_SIGNATURE, &digest.0, &job.signature);
     verification.map_err(|_forged| host_error("refused the job: its signature is invalid"))?;
@@ -63,10 +65,11 @@ async fn compile(io: &Io, app: &AppVersion) -> Result<String, Failure> {
     }
 }
 
-/// Builds the [`Order`] that asks a slot to run a leased unit, with its inputs and its newest local
-/// checkpoint.
-pub(super) async fn build_order(io: &Io, fetch: &Fetch<Browser>) -> Result<Order, Failure> {
-    let (job, index) = (&fetch.job, fetch.replica.unit.index);
+/// Builds the [`RunRequest`] that asks a slot to run a leased unit, with its inputs and its newest
+/// local checkpoint.
+pub(super) async fn build_order(io: &Io, fetch: &Fetch<Browser>) -> Result<RunRequest, Failure> {
+    let job = &fetch.job;
+    let index = fetch.replica.unit.index;
     let spec = job
         .manifest
         .unit(index)
@@ -98,7 +101,7 @@ pub(super) async fn build_order(io: &Io, fetch: &Fetch<Browser>) -> Result<Order
             None => unit.stdin = content,
         }
     }
-    let mut order = Order::new(unit, inputs);
+    let mut order = RunRequest::new(unit, inputs);
     for checkpoint in fetch.retained.iter().chain(&fetch.resume) {
         if order.checkpoint.is_none() {
             order.checkpoint =

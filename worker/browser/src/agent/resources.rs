@@ -9,14 +9,15 @@ use manyhands_core::base::time::Span;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_core::worker::protocol::Resources;
 
-use crate::order::{Checkpoint, Finished, Order};
+use crate::internal::RunRequest;
+use crate::order::{Checkpoint, Finished};
 
 #[derive(Debug)]
 pub(super) struct Browser;
 
 impl Resources for Browser {
     type Job = Rc<Job>;
-    type Inputs = Order;
+    type Inputs = RunRequest;
     type Blob = Blob;
     type RawCheckpoint = Checkpoint;
     /// The result and the run's wall-clock time.

@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use manyhands_core::base::id::ReplicaId;
 use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::internal::RunDuration;
 use manyhands_core::job::requirement::Kind;
 use manyhands_core::worker::protocol::{Event, Failure, FailureKind, Protocol, Run, RunEvent};
 use manyhands_sandbox::HostErrorKind;
@@ -103,7 +104,8 @@ impl Slots {
     ) {
         let Some(slot) = self.slots.get_mut(message.number as usize) else { return };
         let Some(run) = slot else { return };
-        let (replica, elapsed) = (run.replica, now.since(run.started_at));
+        let replica = run.replica;
+        let elapsed = now.since(run.started_at);
         let invalid = |error| RunEvent::Failed(host_error(error));
         let event = match message.topic.as_str() {
             "started" => {
@@ -117,7 +119,7 @@ impl Slots {
             "stopped" => RunEvent::Stopped,
             "finished" => {
                 self.finished += 1;
-                protocol.handle(Event::Run(replica, RunEvent::Took(elapsed)), now);
+                protocol.handle(Event::Run(replica, RunDuration(elapsed)), now);
                 Finished::decode(message.body)
                     .map_or_else(invalid, |result| RunEvent::Finished((result, elapsed)))
             }

@@ -5,6 +5,7 @@
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::ReplicaId;
 use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::internal::LeaseRemoved;
 use manyhands_core::unit::replica::CheckpointRef;
 use manyhands_core::worker::protocol::{Change, Event, Grant, Recovered, Report};
 use manyhands_core::worker::retained::{Retained, UnitKey};
@@ -113,7 +114,8 @@ impl Rows {
                 self.leases.push(grant.into());
             }
             Change::Checkpointed(replica, checkpoint) => {
-                let (replica, checkpoint) = (Some(replica.into()), Some(checkpoint.into()));
+                let replica = Some(replica.into());
+                let checkpoint = Some(checkpoint.into());
                 self.checkpoints.retain(|row| row.replica != replica);
                 self.checkpoints.push(v1::Renewal { replica, progress_ppm: 0, checkpoint });
             }
@@ -121,10 +123,11 @@ impl Rows {
                 self.remove(report.replica);
                 self.reports.push(report.into());
             }
-            Change::Settled(replica) => self.remove(replica),
+            LeaseRemoved(replica) => self.remove(replica),
             Change::Retained(Retained { unit, checkpoint, .. }) => {
                 self.drop_retained(unit);
-                let (computation, checkpoint) = (unit.0.0.to_vec(), checkpoint.into());
+                let computation = unit.0.0.to_vec();
+                let checkpoint = checkpoint.into();
                 self.retained.push(RetainedRow { computation, unit: unit.1, checkpoint });
             }
             Change::RetainedDropped(unit) => self.drop_retained(unit),
@@ -195,11 +198,13 @@ mod tests {
 
     #[test]
     fn report_is_stored_until_it_is_acknowledged() {
-        let (io, now, mut spool) = (Io::default(), Timestamp(0), Spool::default());
+        let io = Io::default();
+        let now = Timestamp(0);
+        let mut spool = Spool::default();
         let report = Report::host_error(JobId(1).unit(2).replica(3), "a message");
         spool.apply(Change::Finished(report.clone()));
         spool.save(&io, now);
-        spool.apply(Change::Settled(report.replica));
+        spool.apply(LeaseRemoved(report.replica));
         assert!(matches!(spool.on_saved(String::new(), now), Event::Synced(1)));
         spool.save(&io, now);
         let saved = io.take_outbox().into_iter();
@@ -210,7 +215,9 @@ mod tests {
 
     #[test]
     fn failed_save_is_retried_later() {
-        let (io, now, mut spool) = (Io::default(), Timestamp(0), Spool::default());
+        let io = Io::default();
+        let now = Timestamp(0);
+        let mut spool = Spool::default();
         spool.apply(Change::JobLeft(JobId(1)));
         spool.save(&io, now);
         assert!(matches!(spool.on_saved("quota".to_owned(), now), Event::SyncFailed(_)));

@@ -5,6 +5,7 @@ use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 
 use manyhands_core::base::digest::Digest;
+use manyhands_core::internal::ReuploadTask;
 use manyhands_core::unit::replica::CheckpointRef;
 use manyhands_core::worker::protocol::{Failure, Recovered, Report, Task, TaskId, TaskOutput};
 use manyhands_proto::v1;
@@ -46,7 +47,8 @@ impl Tasks {
     }
 
     pub(super) fn recover(&mut self, spool: &Spool) {
-        let (io, rows) = (Rc::clone(&self.io), spool.rows());
+        let io = Rc::clone(&self.io);
+        let rows = spool.rows();
         let recover = async move { Completion::Recovered(rows.recover(&io).await) };
         self.running.push((None, Box::pin(recover)));
     }
@@ -63,7 +65,6 @@ impl Tasks {
     pub(super) fn fetch_totals(&mut self) {
         let io = Rc::clone(&self.io);
         let fetch = async move {
-            // `Kept` requests the coordinator's stored record of this host.
             let reply = io.call(v1::tab_call::Request::Kept(v1::KeptRequest {})).await;
             Completion::Totals(reply.ok().and_then(|bytes| v1::KeptReply::decode(bytes).ok()?.host))
         };
@@ -81,7 +82,8 @@ impl Tasks {
     }
 
     pub(super) fn poll(&mut self) -> Vec<Completion> {
-        let (mut finished, mut context) = (Vec::new(), Context::from_waker(Waker::noop()));
+        let mut finished = Vec::new();
+        let mut context = Context::from_waker(Waker::noop());
         self.running.retain_mut(|(_, future)| match future.as_mut().poll(&mut context) {
             Poll::Ready(completion) => {
                 finished.push(completion);
@@ -106,8 +108,9 @@ async fn run(io: &Io, task: Task<Browser>, inline_bytes_max: usize) -> TaskResul
                 .try_into()
                 .map_err(|_short| host_error("cannot save a checkpoint: it has no checksum"))?;
             let blob = blobs::store(io, raw.content).await;
-            let (digest, bytes, state_hash) =
-                (blob.digest, blob.content.len() as u64, Digest(state_hash));
+            let digest = blob.digest;
+            let bytes = blob.content.len() as u64;
+            let state_hash = Digest(state_hash);
             let checkpoint = CheckpointRef { digest, step: raw.step, bytes, state_hash };
             TaskOutput::Checkpoint(checkpoint, blob)
         }
@@ -122,7 +125,7 @@ async fn run(io: &Io, task: Task<Browser>, inline_bytes_max: usize) -> TaskResul
             }
             TaskOutput::Uploaded
         }
-        Task::UploadCheckpoint(..) | Task::Resupply(_) => {
+        Task::UploadCheckpoint(..) | ReuploadTask(_) => {
             return Err(host_error("a browser tab cannot upload checkpoints or resend files"));
         }
     })

@@ -136,14 +136,14 @@ fn kilowatt_hours_a_day(watts: u64) -> String {
     format!("{}.{}", tenths / 10, tenths % 10)
 }
 
-/// Describes this machine's OS-level isolation, including its gaps. `stands` means active.
+/// Describes this machine's OS-level isolation, including its gaps.
 fn describe_isolation(isolation: &[IsolationLayer]) -> String {
     let names = |is_active: bool| {
-        // `stands` means that the layer is active.
-        let layers = isolation.iter().filter(|layer| layer.stands == is_active);
+        let layers = isolation.iter().filter(|layer| layer.is_active() == is_active);
         layers.map(|layer| layer.name.as_str()).collect::<Vec<_>>().join(", ")
     };
-    let (active, missing) = (names(true), names(false));
+    let active = names(true);
+    let missing = names(false);
     match (active.is_empty(), missing.is_empty()) {
         (true, _) => "This system has no OS-level isolation: a program that escapes the sandbox \
             has all your permissions."
@@ -221,7 +221,7 @@ mod tests {
         facts.address = format!("{}:7654", "long.".repeat(12));
         facts.nickname = "n".repeat(40);
         facts.low_priority = false;
-        facts.isolation[3].stands = false;
+        facts.isolation[3].set_is_active(false);
         facts.slots = 1024;
         facts.sharing.mode = Mode::Full;
         for text in [typical, for_terminal(&facts)] {
@@ -233,8 +233,8 @@ mod tests {
 
     #[test]
     fn page_has_the_same_terms_and_a_tray_replaces_only_the_commands() {
-        let ((terms, same), (with_tray, other)) =
-            (for_page(&facts(), false), for_page(&facts(), true));
+        let (terms, same) = for_page(&facts(), false);
+        let (with_tray, other) = for_page(&facts(), true);
         assert_eq!(same, digest());
         assert_ne!(other, digest());
         let changed: Vec<_> = with_tray.iter().filter(|term| !terms.contains(term)).collect();

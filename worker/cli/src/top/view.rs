@@ -112,7 +112,7 @@ impl View {
         let coordinator = &snapshot.coordinator;
         match (coordinator.is_connected, &coordinator.refused) {
             (true, _) => Span::styled(
-                format!("connected to {}", plain(&coordinator.place)),
+                format!("connected to {}", plain(coordinator.address())),
                 self.theme.good(),
             ),
             (false, Some(reason)) => Span::styled(plain(reason), self.theme.bad()),

@@ -20,6 +20,7 @@ use manyhands_worker::config::RawConfig;
 use manyhands_worker::consent::{ConsentState, project};
 use manyhands_worker::control::snapshot::OwnerCommand;
 use manyhands_worker::control::{self, Request, Snapshot};
+use manyhands_worker::internal::CommandRequest;
 use tokio::task::JoinSet;
 
 use self::menu::{Action, Menu, View};
@@ -82,7 +83,8 @@ impl Tray {
         if needs_consent_page {
             pages.spawn(show_consent_page(location.clone(), invite));
         }
-        let (menu, joined) = (Menu::start()?, Vec::new());
+        let menu = Menu::start()?;
+        let joined = Vec::new();
         RunningTray { location, menu, joined, worker: None, pages }.run().await
     }
 }
@@ -98,7 +100,8 @@ struct Projects {
 
 impl Projects {
     fn read(location: &Location) -> Result<Self, Failure> {
-        let (raw, consents) = (location.read()?, consent::read(&location.data)?);
+        let raw = location.read()?;
+        let consents = consent::read(&location.data)?;
         let mut projects = Self { has_grace: raw.drain_grace.is_some(), ..Self::default() };
         for invite in raw.invites() {
             match consent::state(&consents, &invite) {
@@ -159,7 +162,7 @@ impl RunningTray {
     async fn act(&mut self, action: Action) -> Result<(), Failure> {
         match action {
             Action::Send(command) => {
-                let request = Request::Wish(command); // a command from the machine's owner
+                let request = CommandRequest(command);
                 control::call(&self.location.data, request).await.map_err(Failure::failed)?;
             }
             Action::OpenPage => open_page(&self.location).await?,
@@ -213,12 +216,13 @@ impl RunningTray {
 }
 
 fn describe(snapshot: &Snapshot) -> View {
-    // `wish` is the last command from the machine's owner.
-    let (governor, command) = (&snapshot.governor, snapshot.governor.wish);
+    let governor = &snapshot.governor;
+    let command = snapshot.governor.owner_command();
     let running = snapshot.projects.iter().map(|project| project.slots).sum::<usize>();
     let disconnected = snapshot.projects.iter().filter(|it| !it.coordinator.is_connected);
     let problems = disconnected.filter_map(|it| {
-        let (refusal, outage) = (&it.coordinator.refused, &it.coordinator.away);
+        let refusal = &it.coordinator.refused;
+        let outage = &it.coordinator.away;
         let reason = refusal.as_ref().or(outage.as_ref())?;
         Some(menu::line(&format!("{}: {reason}", it.name)))
     });

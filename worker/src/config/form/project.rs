@@ -39,7 +39,8 @@ pub(crate) fn add_project(
                 _ => {}
             }
         }
-        let (entry, invite) = (&mut projects[index]["invite"], invite.to_string());
+        let entry = &mut projects[index]["invite"];
+        let invite = invite.to_string();
         if entry.as_str() != Some(&invite) {
             *entry = value(invite);
         }
@@ -67,7 +68,8 @@ mod tests {
 
     #[test]
     fn adding_a_project_preserves_the_rest_of_the_file() {
-        let (old, new) = (invite(1, "a:1"), invite(2, "b:1"));
+        let old = invite(1, "a:1");
+        let new = invite(2, "b:1");
         for project in [
             format!("invite = '{old}'"),
             format!("project = [{{ invite = '{old}' }}]"),
@@ -76,7 +78,6 @@ mod tests {
             let before = format!("# mine\nslots = 2\n{project}\n[limits]\nyields = false # kept\n");
             let (text, raw) = add(&before, &new);
             assert_eq!(raw.invites(), [old.clone(), new.clone()], "{text}");
-            // `yields`: whether to leave cores to other programs.
             assert_eq!((raw.invite, raw.limits.yields), (None, Some(false)), "{text}");
             assert!(text.starts_with("# mine\nslots = 2\n") && text.contains("# kept"), "{text}");
         }

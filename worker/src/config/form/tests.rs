@@ -202,6 +202,5 @@ fn edit_keeps_the_always_mode_that_until_idle_implies() {
     let pilot = Config::new(RawConfig { until_idle, ..minimal_settings("w.toml") }).unwrap();
     let changes = BTreeMap::from([("limits.idle.cpu".to_owned(), "70".to_owned())]);
     let (_, policy) = apply_changes("", &changes, &pilot).unwrap();
-    // `yields`: whether to leave cores to other programs.
     assert_eq!((policy.rules.len(), policy.limits.yields), (0, false));
 }

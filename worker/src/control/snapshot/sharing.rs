@@ -49,13 +49,13 @@ impl Sharing {
 
 impl From<tally::Exchanged> for Exchanged {
     fn from(traffic: tally::Exchanged) -> Self {
-        Self { given_bytes: traffic.given_bytes, taken_bytes: traffic.taken_bytes }
+        Self { given_bytes: traffic.sent_bytes(), taken_bytes: traffic.received_bytes() }
     }
 }
 
 impl fmt::Display for Exchanged {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let [sent, received] = [self.given_bytes, self.taken_bytes].map(Size);
+        let [sent, received] = [self.sent_bytes(), self.received_bytes()].map(Size);
         write!(f, "{sent} sent, {received} received")
     }
 }
@@ -66,8 +66,10 @@ impl fmt::Display for Sharing {
         if self.mode == Mode::Off {
             return writeln!(f, "file sharing: off");
         }
-        let (peers, today, total, scope) =
-            (self.linked, self.today, self.in_all, self.mode.in_words());
+        let peers = self.linked;
+        let today = self.today;
+        let total = self.in_all;
+        let scope = self.mode.in_words();
         write!(f, "file sharing with {scope}: {peers} connected; today {today}; total {total}")?;
         match (self.mode, self.upload_bytes_per_s_max) {
             (Mode::Off | Mode::Lan, _) => {}

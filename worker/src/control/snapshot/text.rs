@@ -35,7 +35,8 @@ impl fmt::Display for Snapshot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { held: backlog, blind: inactive_rules, .. } = self;
         // During a pause, the policy's sentence is the more precise of the two.
-        let (policy, is_paused) = (&self.governor.sentence, self.governor.slots == 0);
+        let policy = &self.governor.sentence;
+        let is_paused = self.governor.slots == 0;
         let state = if is_paused { policy.clone() } else { self.state_line() };
         writeln!(f, "{state}")?;
         self.science().try_for_each(|showcase| writeln!(f, "science: {showcase}"))?;
@@ -70,7 +71,8 @@ impl fmt::Display for Snapshot {
             writeln!(f, "reports waiting for the coordinator: {reports}{note}")?;
         }
         if backlog.computed_ms > 0 {
-            let (s, ms) = (backlog.computed_ms / 1_000, backlog.computed_ms % 1_000);
+            let s = backlog.computed_ms / 1_000;
+            let ms = backlog.computed_ms % 1_000;
             writeln!(f, "processor time of programs that have ended: {s}.{ms:03} s")?;
         }
         if let Some(today) = self.days.last() {
@@ -87,10 +89,10 @@ impl fmt::Display for Snapshot {
 }
 
 impl fmt::Display for Coordinator {
-    /// One line. `place` is the address, and `away` is the cause of an outage.
+    /// One line.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (self.is_connected, &self.refused, &self.away) {
-            (true, ..) => writeln!(f, "connected to the coordinator at {}", self.place),
+            (true, ..) => writeln!(f, "connected to the coordinator at {}", self.address()),
             (false, Some(reason), _) => writeln!(f, "no work for now: {reason}"),
             (false, None, Some(reason)) => {
                 writeln!(f, "the coordinator is unreachable ({reason}); retrying")

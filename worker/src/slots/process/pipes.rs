@@ -1,5 +1,4 @@
-//! The pipes between the worker and a slot. Requests (orders) use the slot's stdin, and replies
-//! (notes) use its stdout.
+//! The pipes between the worker and a slot. Requests use the slot's stdin, and replies its stdout.
 
 use std::fs::File;
 
@@ -11,18 +10,20 @@ pub(in crate::slots) use tokio::net::unix::{
 };
 #[cfg(windows)]
 pub(in crate::slots) use tokio::net::windows::named_pipe::{
-    NamedPipeServer as ControlPipe, NamedPipeServer as ErrorPipe, NamedPipeServer as Notes,
-    NamedPipeServer as Orders,
+    NamedPipeServer as ControlPipe, NamedPipeServer as ErrorPipe, NamedPipeServer as ReplyPipe,
+    NamedPipeServer as RequestPipe,
 };
 #[cfg(unix)]
-pub(in crate::slots) use tokio::process::{Child, ChildStdin as Orders, ChildStdout as Notes};
+pub(in crate::slots) use tokio::process::{
+    Child, ChildStdin as RequestPipe, ChildStdout as ReplyPipe,
+};
 
 /// A new slot process, and the worker's ends of its pipes.
 #[derive(Debug)]
 pub(in crate::slots) struct Spawned {
     pub child: Child,
-    pub orders: Orders,
-    pub notes: Notes,
+    pub request_pipe: RequestPipe,
+    pub reply_pipe: ReplyPipe,
     /// Carries commands to a running guest.
     pub control_pipe: ControlPipe,
     pub stderr: ErrorPipe,
@@ -31,7 +32,7 @@ pub(in crate::slots) struct Spawned {
 /// The slot's ends of the pipes.
 #[derive(Debug)]
 pub(in crate::slots) struct ChildPipes {
-    pub orders: File,
-    pub notes: File,
+    pub request_pipe: File,
+    pub reply_pipe: File,
     pub control_pipe: File,
 }

@@ -60,10 +60,10 @@ pub(in crate::slots) async fn start(
         .kill_on_drop(true)
         .spawn()?;
     let (stderr, control_pipe) = UnixStream::from_std(worker_end)?.into_split();
-    let (Some(orders), Some(notes)) = (child.stdin.take(), child.stdout.take()) else {
+    let (Some(request_pipe), Some(reply_pipe)) = (child.stdin.take(), child.stdout.take()) else {
         return Err(io::Error::other("the process has no stdin or stdout pipe"));
     };
-    Ok(Spawned { child, orders, notes, control_pipe, stderr })
+    Ok(Spawned { child, request_pipe, reply_pipe, control_pipe, stderr })
 }
 
 /// Does nothing, because on Unix a slot sets its own limits.
@@ -72,8 +72,8 @@ pub(in crate::slots) fn limit_run(_child: &Child, _spec: &RunSpec) {}
 /// Opens the slot's ends of the pipes. Called in the slot.
 pub(in crate::slots) fn open_pipes() -> io::Result<ChildPipes> {
     Ok(ChildPipes {
-        orders: File::from(io::stdin().as_fd().try_clone_to_owned()?),
-        notes: File::from(io::stdout().as_fd().try_clone_to_owned()?),
+        request_pipe: File::from(io::stdin().as_fd().try_clone_to_owned()?),
+        reply_pipe: File::from(io::stdout().as_fd().try_clone_to_owned()?),
         control_pipe: File::from(io::stderr().as_fd().try_clone_to_owned()?),
     })
 }

@@ -37,12 +37,12 @@ pub(in crate::slots) async fn start(
     command: &SlotCommand,
     attempt: &StartAttempt,
 ) -> io::Result<Spawned> {
-    let (orders, input) = connected_pipe(Direction::ToChild).await?;
-    let (notes, output) = connected_pipe(Direction::FromChild).await?;
+    let (request_pipe, input) = connected_pipe(Direction::ToChild).await?;
+    let (reply_pipe, output) = connected_pipe(Direction::FromChild).await?;
     let (stderr, error) = connected_pipe(Direction::FromChild).await?;
     let (control_pipe, control) = connected_pipe(Direction::ToChild).await?;
     let child = spawn(command, attempt, &[input, output, error, control])?;
-    Ok(Spawned { child, orders, notes, control_pipe, stderr })
+    Ok(Spawned { child, request_pipe, reply_pipe, control_pipe, stderr })
 }
 
 fn spawn(
@@ -56,8 +56,8 @@ fn spawn(
     let args = command.args.iter().map(OsString::as_os_str);
     let words = [command.program.as_os_str()].into_iter().chain(args);
     let words: Vec<_> = words.map(|word| word.to_string_lossy()).collect();
-    // `room` holds the paths that the slot may access.
-    let container = attempt.container(&command.program, &command.room, &command.compiled_folder)?;
+    let container =
+        attempt.container(&command.program, command.allowed_paths(), &command.compiled_folder)?;
     // Every container may read this folder.
     let folder = std::env::var_os("SystemRoot").unwrap_or_else(|| r"\".into());
     let launch = Launch {
@@ -101,8 +101,8 @@ pub(in crate::slots) fn limit_run(child: &Child, spec: &RunSpec) {
 /// Opens the slot's ends of the pipes. Called in the slot.
 pub(in crate::slots) fn open_pipes() -> io::Result<ChildPipes> {
     Ok(ChildPipes {
-        orders: File::from(io::stdin().as_handle().try_clone_to_owned()?),
-        notes: File::from(io::stdout().as_handle().try_clone_to_owned()?),
+        request_pipe: File::from(io::stdin().as_handle().try_clone_to_owned()?),
+        reply_pipe: File::from(io::stdout().as_handle().try_clone_to_owned()?),
         control_pipe: process::take_inherited(CONTROL_PIPE)?,
     })
 }

@@ -1,6 +1,6 @@
 //! Property tests with the arbitrary messages that a compromised slot could send.
 
-use manyhands_proto::convert::slot_note;
+use manyhands_proto::internal::{SlotReply, decode_slot_reply};
 use proptest::collection::vec;
 use proptest::prelude::*;
 use prost::Message as _;
@@ -69,8 +69,8 @@ proptest! {
         };
         if let Ok(report) = to_report(ended) {
             let encoded = from_report(report).encode_to_vec();
-            let Ok(v1::note::Note::Ended(ended)) = slot_note(&encoded) else {
-                return Err(TestCaseError::fail("the re-encoded note is not a report"));
+            let Ok(SlotReply::Ended(ended)) = decode_slot_reply(&encoded) else {
+                return Err(TestCaseError::fail("the re-encoded reply is not a report"));
             };
             let reencoded = from_report(to_report(ended).unwrap()).encode_to_vec();
             prop_assert_eq!(reencoded, encoded);

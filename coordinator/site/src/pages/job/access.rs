@@ -1,7 +1,7 @@
 //! Loads the job that a request specifies, and checks the visitor's permissions for it.
 
-use manyhands_core::account::rank::Rank;
 use manyhands_core::base::id::JobId;
+use manyhands_core::internal::AdminRole;
 use manyhands_core::job::Job;
 use manyhands_core::query;
 use manyhands_core::store::{Store, StoreError};
@@ -38,11 +38,11 @@ impl Access {
     }
 
     pub(super) fn may_read(&self, cx: &Context) -> bool {
-        self.is_published || self.is_submitter || cx.has_rank(Rank::Own) // the owner role
+        self.is_published || self.is_submitter || cx.has_rank(AdminRole::OWNER)
     }
 
     pub(super) fn may_manage(&self, cx: &Context) -> bool {
-        self.is_submitter || cx.has_rank(Rank::Operate)
+        self.is_submitter || cx.has_rank(AdminRole::OPERATOR)
     }
 }
 

@@ -1,8 +1,8 @@
 //! The health page: the grid's status and load, and why a job or unit is waiting.
 
-use manyhands_core::account::rank::Rank;
 use manyhands_core::base::limits::JOBS_OPEN_MAX;
 use manyhands_core::base::size::Size;
+use manyhands_core::internal::AdminRole;
 use manyhands_core::job::Job;
 use manyhands_core::store::Store as _;
 use manyhands_proto::v1;
@@ -19,15 +19,17 @@ use crate::{Context, PageResult, layout};
 const FREE_BYTES_MIN: u64 = 1 << 30;
 
 pub(crate) async fn page(cx: &Context) -> PageResult {
-    cx.require(cx.has_rank(Rank::Look))?; // the read-only role
-    let (grid, info) = (&cx.site.grid, &cx.site.info);
+    cx.require(cx.has_rank(AdminRole::VIEWER))?;
+    let grid = &cx.site.grid;
+    let info = &cx.site.info;
     let failure = grid.check_engine().await.err();
     let rows = cx.site.read_store(|store| {
         Ok((store.jobs_open(JOBS_OPEN_MAX)?, store.last_ids()?, store.ledger_head()?))
     });
     let (open, last, ledger) = rows.await?;
     let job_list = jobs::rows(cx, &open[..open.len().min(jobs::PAGE_SIZE)]).await?;
-    let (why_form, is_paused) = (why_form(cx).await?, grid.is_paused());
+    let why_form = why_form(cx).await?;
+    let is_paused = grid.is_paused();
     let free_bytes = fs4::available_space(&info.data_dir).unwrap_or(0);
     let units = |count: fn(&Job) -> u32| number(open.iter().map(count).map(u64::from).sum::<u64>());
     let load = [
@@ -55,7 +57,7 @@ pub(crate) async fn page(cx: &Context) -> PageResult {
             } @else { p.good { (cx.t("The coordinator is assigning work and storing results.")) } }
             @if free_bytes < FREE_BYTES_MIN { p.bad { (cx.t("The disk is nearly full.")) } }
             (figures(&load)) (facts(&details))
-            @if cx.has_rank(Rank::Operate) { (toggle) }
+            @if cx.has_rank(AdminRole::OPERATOR) { (toggle) }
         }
         section { h2 { (cx.t("Why is a job waiting?")) } (why_form) }
         section data-live { h2 { (cx.t("Open jobs")) } (job_list) }

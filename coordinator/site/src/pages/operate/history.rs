@@ -1,8 +1,8 @@
-//! The list of disputes between hosts, and the audit log, whose entries the API calls `acts`.
+//! The list of disputes between hosts, and the audit log.
 
-use manyhands_core::account::rank::Rank;
 use manyhands_core::base::id::{HostId, UnitId};
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::internal::AdminRole;
 use manyhands_core::trust::bisect::Finding;
 use manyhands_proto::v1;
 use maud::{Markup, html};
@@ -12,7 +12,7 @@ use crate::widgets::{date_time, next_page, table};
 use crate::{Context, PageResult};
 
 pub(crate) async fn disputes(cx: &Context) -> PageResult {
-    cx.require(cx.has_rank(Rank::Look))?; // the read-only role
+    cx.require(cx.has_rank(AdminRole::VIEWER))?;
     let skip: u64 = cx.number("from")?.unwrap_or(0);
     let disputes = cx.site.read_store(move |db| db.latest_disputes(skip, PAGE_SIZE.into())).await?;
     let rows = html! {
@@ -52,8 +52,8 @@ fn row(
                     a href={ "/operate/hosts/" (host.0) } { "#" (host.0) } " "
                     @match finding {
                         None => {}
-                        Some(Finding::Stands) => (cx.t("not refuted")),
-                        Some(Finding::Silent) => (cx.t("did not respond")),
+                        Some(Finding::NOT_REFUTED) => (cx.t("not refuted")),
+                        Some(Finding::TIMED_OUT) => (cx.t("did not respond")),
                         Some(Finding::Contradicted) => span.bad {
                             (cx.t("gave inconsistent results"))
                         },
@@ -82,7 +82,8 @@ pub(crate) async fn audit_log(cx: &Context) -> PageResult {
         }
     };
     let titles = [cx.t("User"), cx.t("Action"), cx.t("Scientist"), cx.t("Time")];
-    let (title, next) = (cx.t("Audit log"), frame::last(&entries).map(|entry| entry.number));
+    let title = cx.t("Audit log");
+    let next = frame::last(&entries).map(|entry| entry.number);
     let content = html! { section { (table(cx, title, &titles, &rows)) (next_page(cx, next)) } };
     Ok(frame::page(cx, title, &content))
 }

@@ -1,10 +1,10 @@
 //! The lists of all hosts and of suspended hosts, and a host's page.
 
-use manyhands_core::account::rank::Rank;
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::limits::PAGE_MAX;
 use manyhands_core::base::size::Size;
 use manyhands_core::host::{Host, HostState};
+use manyhands_core::internal::AdminRole;
 use manyhands_core::store::Store as _;
 use manyhands_proto::v1;
 use manyhands_proto::v1::revoke_request::What;
@@ -31,13 +31,14 @@ fn is_excluded(host: &Host) -> bool {
 }
 
 async fn filtered_list(cx: &Context, title: &str, is_listed: fn(&Host) -> bool) -> PageResult {
-    cx.require(cx.has_rank(Rank::Look))?; // the read-only role
+    cx.require(cx.has_rank(AdminRole::VIEWER))?;
     let search = cx.field("name").to_lowercase();
     let is_match = |host: &Host| {
         is_listed(host)
             && (host.nickname.to_lowercase().contains(&search) || search.parse() == Ok(host.id.0))
     };
-    let (mut hosts, mut after) = (Vec::new(), Some(HostId(cx.number("from")?.unwrap_or(0))));
+    let mut hosts = Vec::new();
+    let mut after = Some(HostId(cx.number("from")?.unwrap_or(0)));
     while after.is_some() && hosts.len() < PAGE_SIZE.into() {
         let page = cx.site.read_store(move |store| store.hosts(after, PAGE_MAX)).await?;
         after = page.get(PAGE_MAX - 1).map(|host| host.id);
@@ -89,13 +90,14 @@ fn state(cx: &Context, host: &Host) -> Markup {
 }
 
 pub(crate) async fn show(cx: &Context) -> PageResult {
-    cx.require(cx.has_rank(Rank::Look))?;
+    cx.require(cx.has_rank(AdminRole::VIEWER))?;
     let id = HostId(cx.id("host")?);
     let (host, evidence) =
         cx.site.read_store(move |store| Ok((store.host(id)?, store.evidence(id)?))).await?;
     let host = host.ok_or_else(|| cx.not_found())?;
     let explanation = cx.explain(About::Host(id.0)).await?;
-    let (machine, counters) = (&host.capabilities, &host.counters);
+    let machine = &host.capabilities;
+    let counters = &host.counters;
     let details = [
         (cx.t("Volunteer"), host.owner().0.to_string()),
         (cx.t("Last seen"), date_time(host.seen_at)),
@@ -118,7 +120,7 @@ pub(crate) async fn show(cx: &Context) -> PageResult {
                 (command(cx, &format!("manyhands evidence {}", id.0)))
             }
         }
-        @if cx.has_rank(Rank::Operate) && !host.is_forgotten() {
+        @if cx.has_rank(AdminRole::OPERATOR) && !host.is_forgotten() {
             @if is_excluded(&host) { (form("pardon", cx.t("Pardon"), &reason)) }
             @let warning = cx.t("The host will get no more work. Its results are kept.");
             @if host.revoked.is_none() {
@@ -130,7 +132,8 @@ pub(crate) async fn show(cx: &Context) -> PageResult {
 }
 
 pub(crate) async fn update(cx: &Context) -> PageResult {
-    let (host, reason) = (cx.id("host")?, cx.line("reason")?);
+    let host = cx.id("host")?;
+    let reason = cx.line("reason")?;
     let admin = cx.site.grid.admin();
     match cx.field("act") {
         "pardon" => drop(admin.pardon(cx.request(v1::PardonRequest { host, reason })?).await?),

@@ -1,10 +1,10 @@
 //! Lists, creates and revokes invites.
 
 use bytes::Bytes;
-use manyhands_core::account::rank::Rank;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::quantity;
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::internal::AdminRole;
 use manyhands_net::link::Endpoint;
 use manyhands_proto::invite::Invite;
 use manyhands_proto::v1::revoke_request::What;
@@ -27,7 +27,9 @@ pub(crate) async fn list(cx: &Context) -> PageResult {
     let id = |invite: &v1::Invited| {
         convert::digest("id", &invite.id).map(|id| id.to_string()).unwrap_or_default()
     };
-    let (now, volunteer, scientist) = (clock::now(), cx.t("Volunteer"), cx.t("Scientist"));
+    let now = clock::now();
+    let volunteer = cx.t("Volunteer");
+    let scientist = cx.t("Scientist");
     let is_usable = |invite: &&v1::Invited| invite.uses_left > 0 && invite.expires_at_ms > now.0;
     let rows = html! {
         @for invite in invites.iter().filter(is_usable) { tr {
@@ -37,7 +39,7 @@ pub(crate) async fn list(cx: &Context) -> PageResult {
             td { time { (date_time(Timestamp(invite.expires_at_ms))) } }
             td { form.head method="post" action={ "/operate/invites/" (id(invite)) } {
                 (id(invite).get(..8).unwrap_or_default())
-                @if cx.has_rank(Rank::Operate) { button.grave { (cx.t("Revoke")) } }
+                @if cx.has_rank(AdminRole::OPERATOR) { button.grave { (cx.t("Revoke")) } }
             } }
         } }
     };
@@ -53,14 +55,14 @@ pub(crate) async fn list(cx: &Context) -> PageResult {
     let next = invites.get(usize::from(PAGE_SIZE) - 1).map(id);
     let create_form = form("invite", cx.t("Create an invite"), &fields);
     let content = html! {
-        @if cx.has_rank(Rank::Operate) { section { (create_form) } }
+        @if cx.has_rank(AdminRole::OPERATOR) { section { (create_form) } }
         section { (table(cx, cx.t("Invites"), &titles, &rows)) (next_page(cx, next)) }
     };
     Ok(frame::page(cx, cx.t("Invites"), &content))
 }
 
 pub(crate) async fn create(cx: &Context) -> PageResult {
-    cx.require(cx.has_rank(Rank::Operate))?;
+    cx.require(cx.has_rank(AdminRole::OPERATOR))?;
     let Endpoint::Pinned { address, key } = cx.site.info.invite.endpoint() else {
         return Err(Status::failed_precondition(cx.t("Invites require a coordinator with TLS.")));
     };

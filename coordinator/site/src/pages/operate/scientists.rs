@@ -1,11 +1,12 @@
-//! Lists scientists, and edits their quotas (the `terms` field) and roles (the `rank` field).
+//! Lists scientists, and edits their quotas and roles.
 
 use bytes::Bytes;
-use manyhands_core::account::rank::Rank;
 use manyhands_core::base::key::Key;
 use manyhands_core::base::quantity;
 use manyhands_core::base::size::Size;
+use manyhands_core::internal::AdminRole;
 use manyhands_core::store::Store as _;
+use manyhands_proto::internal::WireAdminRole;
 use manyhands_proto::v1::revoke_request::What;
 use manyhands_proto::{convert, v1};
 use maud::html;
@@ -16,19 +17,19 @@ use crate::pages::jobs;
 use crate::widgets::{confirm_form, facts, field, form, next_page, number, table};
 use crate::{Context, PageResult, layout};
 
-const ROLES: [(Option<Rank>, v1::Rank); 4] = [
-    (None, v1::Rank::Unspecified),
-    (Some(Rank::Look), v1::Rank::Look), // read-only
-    (Some(Rank::Operate), v1::Rank::Operate),
-    (Some(Rank::Own), v1::Rank::Own), // owner
+const ROLES: [(Option<AdminRole>, WireAdminRole); 4] = [
+    (None, WireAdminRole::Unspecified),
+    (Some(AdminRole::VIEWER), WireAdminRole::VIEWER),
+    (Some(AdminRole::OPERATOR), WireAdminRole::OPERATOR),
+    (Some(AdminRole::OWNER), WireAdminRole::OWNER),
 ];
 
-fn role(cx: &Context, rank: v1::Rank) -> &str {
+fn role(cx: &Context, rank: WireAdminRole) -> &str {
     match rank {
-        v1::Rank::Unspecified => cx.t("none"),
-        v1::Rank::Look => cx.t("look (read-only)"),
-        v1::Rank::Operate => cx.t("operate (manage the grid)"),
-        v1::Rank::Own => cx.t("own (full control)"),
+        WireAdminRole::Unspecified => cx.t("none"),
+        WireAdminRole::VIEWER => cx.t("look (read-only)"),
+        WireAdminRole::OPERATOR => cx.t("operate (manage the grid)"),
+        WireAdminRole::OWNER => cx.t("own (full control)"),
     }
 }
 
@@ -42,44 +43,45 @@ pub(crate) async fn list(cx: &Context) -> PageResult {
         @for scientist in &scientists { tr {
             @let href = key(scientist).map(|key| format!("/operate/scientists/{key}"));
             td { a href=[href] { bdi { (scientist.name) } } }
-            td { (scientist.terms.unwrap_or_default().share) }
+            td { (scientist.quota().share) }
             td { (number(scientist.jobs_open)) }
             td { (number(scientist.units_begun)) }
             td { (Size(scientist.stored_bytes)) }
             td {
-                @if scientist.key == owner.as_bytes()[..] { (role(cx, v1::Rank::Own)) }
+                @if scientist.key == owner.as_bytes()[..] { (role(cx, WireAdminRole::OWNER)) }
                 @else if scientist.revoked_at_ms.is_some() { span.bad { (cx.t("revoked")) } }
-                @else { (role(cx, scientist.rank())) }
+                @else { (role(cx, scientist.admin_role())) }
             }
         } }
     };
     let usage = [cx.t("Open jobs"), cx.t("Units in progress"), cx.t("Storage used")];
     let titles = [&[cx.t("Name"), cx.t("Share")][..], &usage[..], &[cx.t("Role")][..]].concat();
-    let (title, next) = (cx.t("Scientists"), frame::last(&scientists).and_then(key));
+    let title = cx.t("Scientists");
+    let next = frame::last(&scientists).and_then(key);
     let content = html! { section { (table(cx, title, &titles, &rows)) (next_page(cx, next)) } };
     Ok(frame::page(cx, title, &content))
 }
 
 pub(crate) async fn show(cx: &Context) -> PageResult {
-    cx.require(cx.has_rank(Rank::Look))?;
+    cx.require(cx.has_rank(AdminRole::VIEWER))?;
     let key: Key = cx.id("key")?;
     let rows =
         cx.site.read_store(move |db| Ok((db.account(&key)?, db.jobs(Some(&key), None, 10)?)));
     let (account, latest) = rows.await?;
-    let (account, latest) =
-        (account.ok_or_else(|| cx.not_found())?, jobs::rows(cx, &latest).await?);
+    let account = account.ok_or_else(|| cx.not_found())?;
+    let latest = jobs::rows(cx, &latest).await?;
     let count = |max: Option<u32>| max.map(|max| max.to_string()).unwrap_or_default();
-    let storage = account.terms.stored_bytes_max.map(exact_size).unwrap_or_default();
+    let storage = account.quota().stored_bytes_max.map(exact_size).unwrap_or_default();
     let quota = [
-        (cx.t("Share"), "share", account.terms.share.to_string()),
-        (cx.t("Maximum open jobs"), "jobs", count(account.terms.jobs_max)),
-        (cx.t("Maximum units in progress"), "units", count(account.terms.units_max)),
+        (cx.t("Share"), "share", account.quota().share.to_string()),
+        (cx.t("Maximum open jobs"), "jobs", count(account.quota().jobs_max)),
+        (cx.t("Maximum units in progress"), "units", count(account.quota().units_max)),
         (cx.t("Maximum storage, such as 50 GiB"), "stored", storage),
     ];
     let quota_fields =
         html! { @for (label, name, value) in &quota { (field(label, name, value)) } };
     let roles = html! { @for (rank, wire) in ROLES {
-        option value=(i32::from(wire)) selected[rank == account.rank] { (role(cx, wire)) }
+        option value=(i32::from(wire)) selected[rank == account.role()] { (role(cx, wire)) }
     } };
     let role_field = html! { label { (cx.t("Role")) select name="rank" { (roles) } } };
     let is_owner = key.0 == *cx.site.info.identity.public_key().as_bytes();
@@ -90,11 +92,12 @@ pub(crate) async fn show(cx: &Context) -> PageResult {
         section {
             p { (cx.t("A share of 2 gets twice the computing time of a share of 1. Leave a field \
                 empty for no limit.")) }
-            @if cx.has_rank(Rank::Operate) { (form("allot", cx.t("Save"), &quota_fields)) }
+            @if cx.has_rank(AdminRole::OPERATOR) { (form("allot", cx.t("Save"), &quota_fields)) }
             @else { (facts(&quota.map(|(label, _, value)| (label, value)))) }
-            @if may_edit(Rank::Own) { (form("appoint", cx.t("Change the role"), &role_field)) }
-            // `revoked_by` is the role that is needed to revoke the account.
-            @if may_edit(account.revoked_by()) {
+            @if may_edit(AdminRole::OWNER) {
+                (form("appoint", cx.t("Change the role"), &role_field))
+            }
+            @if may_edit(account.role_to_revoke()) {
                 (confirm_form("revoke", cx.t("Revoke"), warning, &html! {}))
             }
         }
@@ -111,7 +114,8 @@ fn exact_size(bytes: u64) -> String {
 
 pub(crate) async fn update(cx: &Context) -> PageResult {
     let id: Key = cx.id("key")?;
-    let (key, limit) = (Bytes::copy_from_slice(&id.0), |max| Some(v1::Bound { max }));
+    let key = Bytes::copy_from_slice(&id.0);
+    let limit = |max| Some(v1::Bound { max });
     let admin = cx.site.grid.admin();
     match cx.field("act") {
         "allot" => {

@@ -79,7 +79,9 @@ struct Gaps {
 
 /// Aggregates the votes, verdicts and gaps of all the job's units.
 async fn survey(shared: &Shared, job: &Job) -> Result<(Survey, Gaps), Status> {
-    let (id, mut survey, mut from) = (job.id, Survey::new(job.units_total), 0);
+    let id = job.id;
+    let mut survey = Survey::new(job.units_total);
+    let mut from = 0;
     let mut gaps = Gaps::default();
     loop {
         let page = shared.read(move |store| {
@@ -105,7 +107,7 @@ async fn survey(shared: &Shared, job: &Job) -> Result<(Survey, Gaps), Status> {
 /// The current rows of the first [`VOUCHERS_MAX`] hosts that voted on the job's units.
 async fn hosts(shared: &Shared, survey: &Survey) -> Result<Vec<(Host, HostVerdicts)>, Status> {
     let voters: Vec<(HostId, HostVerdicts)> =
-        survey.voices.iter().take(VOUCHERS_MAX).map(|(id, votes)| (*id, *votes)).collect();
+        survey.verdicts().iter().take(VOUCHERS_MAX).map(|(id, votes)| (*id, *votes)).collect();
     let mut hosts = Vec::with_capacity(voters.len());
     for page in voters.chunks(PAGE_MAX) {
         let page = page.to_vec();

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use manyhands_core::api::command::Command;
-use manyhands_core::api::reply::Reply;
 use manyhands_core::base::id::JobId;
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::internal::{ForecastCommand, ForecastReply, HostListReply};
 use manyhands_core::job::{Job, JobState};
 use manyhands_core::query::{self, Answer, Disputes, Subject};
 use manyhands_core::schedule::forecast::Forecast;
@@ -35,7 +35,8 @@ pub(super) async fn message(shared: &Shared, job: Job) -> Result<v1::Job, Status
         Ok((credits?, leases_by_job(store)?))
     });
     let (credits, leased) = extra.await?;
-    let (mut messages, deadline) = (Vec::new(), forecast_deadline());
+    let mut messages = Vec::new();
+    let deadline = forecast_deadline();
     for (stage, credit) in stages.iter().zip(credits) {
         let replicas_leased = leased.get(&stage.id).copied().unwrap_or(0);
         let message = with_forecast(shared, stage.clone(), deadline).await?;
@@ -108,10 +109,13 @@ async fn timely_forecast(
 fn convert(shared: &Shared, job: Job, Forecast { left, range, waits }: Forecast) -> v1::Job {
     let outage = shared.outage_message().filter(|_| job.state == JobState::Open);
     let waits_for = outage.or_else(|| waits.map(|wait| wait.to_string())).unwrap_or_default();
-    let (keep, grace) = (shared.config.keep, shared.config.keep_grace);
+    let keep = shared.config.keep;
+    let grace = shared.config.keep_grace;
     let kept_until = keep.kept_until(&job, grace, clock::engine::now());
-    let (left_ms, kept_until_ms) = (left.map(|left| left.0), kept_until.map(|at| at.0));
-    let (warnings, awaits_fetch) = (warnings(shared, [&job]), keep.awaits_fetch(&job));
+    let left_ms = left.map(|left| left.0);
+    let kept_until_ms = kept_until.map(|at| at.0);
+    let warnings = warnings(shared, [&job]);
+    let awaits_fetch = keep.awaits_fetch(&job);
     let (left_min_ms, left_max_ms) = range.map(|(min, max)| (min.0, max.0)).unzip();
     v1::Job {
         left_ms,
@@ -130,7 +134,8 @@ pub(super) fn warnings<'a>(
     shared: &Shared,
     jobs: impl IntoIterator<Item = &'a Job>,
 ) -> Vec<String> {
-    let (config, mut all) = (&shared.config, Vec::new());
+    let config = &shared.config;
+    let mut all = Vec::new();
     for job in jobs {
         let expiry = config.keep.warning(job, config.keep_grace, clock::engine::now());
         let budget = shared.uploads.warning().filter(|_| job.state == JobState::Open);
@@ -144,9 +149,8 @@ pub(super) fn warnings<'a>(
 
 /// Only the engine can make a forecast, since it knows which hosts are connected.
 pub(super) async fn forecast(shared: &Shared, id: JobId) -> Result<Forecast, Status> {
-    // `Foresee` estimates the job's remaining time.
-    match shared.execute(Command::Foresee(id)).await? {
-        Reply::Foreseen(forecast) => Ok(forecast),
+    match shared.execute(ForecastCommand(id)).await? {
+        ForecastReply(forecast) => Ok(forecast),
         _ => Err(unexpected_reply()),
     }
 }
@@ -154,9 +158,8 @@ pub(super) async fn forecast(shared: &Shared, id: JobId) -> Result<Forecast, Sta
 /// Explains why a job, unit or host is not making progress.
 pub(super) async fn explain(shared: &Shared, subject: Subject) -> Result<Answer, Status> {
     let roster = match subject {
-        // `Roster` lists the connected hosts and those that are likely to return.
-        Subject::Unit(_) => match shared.engine.call(Command::Roster).await {
-            Ok(Reply::Roster(roster)) => Some(roster),
+        Subject::Unit(_) => match shared.engine.call(Command::LIST_HOSTS).await {
+            Ok(HostListReply(roster)) => Some(roster),
             Ok(_) | Err(_) => None,
         },
         Subject::Job(_) | Subject::Host(_) => None,

@@ -4,7 +4,6 @@
 
 use std::time::Duration;
 
-use manyhands_core::account::rank::Rank;
 use manyhands_core::api::command::{
     Adjust, Administer, Cancel, Command, DefineWorkflow, Delete, Retry,
 };
@@ -12,6 +11,7 @@ use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::id::JobId;
 use manyhands_core::base::key::Key;
+use manyhands_core::internal::AdminRole;
 use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_core::job::{Job, JobState};
 use manyhands_core::query;
@@ -84,8 +84,9 @@ async fn execute_as(
     id: JobId,
     command: impl FnOnce(JobId, Key) -> Command,
 ) -> Result<Reply, Status> {
-    let (by, submitter) = (engine_key(caller), shared.job(id).await?.submitter);
-    if submitter == by || shared.callers.rank(caller).await? < Some(Rank::Operate) {
+    let by = engine_key(caller);
+    let submitter = shared.job(id).await?.submitter;
+    if submitter == by || shared.callers.admin_role(caller).await? < Some(AdminRole::OPERATOR) {
         return shared.execute(command(id, by)).await;
     }
     let admin = Administer { by, command: command(id, submitter) };
@@ -169,7 +170,7 @@ pub(super) async fn retry(
     let mut limits = vec![Ok(raised); stages.len()];
     for (stage, limits) in stages.iter().zip(&mut limits).filter(|_| !raised.is_empty()) {
         if stage.submitter != engine_key(caller)
-            && shared.callers.rank(caller).await? < Some(Rank::Operate)
+            && shared.callers.admin_role(caller).await? < Some(AdminRole::OPERATOR)
         {
             return Err(status::refused(&Refusal::NotSubmitter(id)));
         }

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use manyhands_core::api::offers::{Miss, Offer};
+use manyhands_core::api::offers::Offer;
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::UnmetRequest;
 use tokio::time::Instant;
 
 use crate::engine::HostConnection;
@@ -69,7 +70,7 @@ impl Demand {
     }
 
     /// Joins the offer queue after an empty reply. Returns whether to retry at once.
-    pub(super) fn wait(&mut self, connection: &HostConnection, miss: Miss) -> bool {
+    pub(super) fn wait(&mut self, connection: &HostConnection, miss: UnmetRequest) -> bool {
         if self.want == 0 {
             return false;
         }
@@ -104,8 +105,8 @@ mod tests {
     use super::*;
     use crate::engine::{Hub, Publish as _};
 
-    fn miss(epoch: u64, needs_polling: bool) -> Miss {
-        Miss { epoch, needs_polling, is_busy: false }
+    fn miss(epoch: u64, needs_polling: bool) -> UnmetRequest {
+        UnmetRequest { epoch, needs_polling, is_busy: false }
     }
 
     fn announce_work(hub: &Arc<Hub>) {

@@ -111,7 +111,7 @@ pub(super) async fn welcome(
         return_ms: return_within(last.host.min(expected), heartbeat).0,
         has_swarm: session.shared.origin.is_some(),
         coordinators: session.shared.coordinators().map(Into::into),
-        takes_back: true, // accepts returned leases
+        takes_back: true,
         has_remote_control: session.shared.config.site.is_some(),
     };
     session.send(Out::Welcome(welcome)).await?;

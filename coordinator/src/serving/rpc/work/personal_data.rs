@@ -1,9 +1,9 @@
-//! Exports (`Kept`) and erases (`Forget`) a host's personal data. A caller can access only the host
-//! of its own key.
+//! Exports and erases (`Forget`) a host's personal data. A caller can access only the host of its
+//! own key.
 
 use manyhands_core::api::command::{Command, Forget};
 use manyhands_core::api::reply::Reply;
-use manyhands_core::query::{Answer, Query};
+use manyhands_core::internal::{DataExportAnswer, DataExportQuery};
 use manyhands_core::store::Store as _;
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::v1;
@@ -14,12 +14,12 @@ use crate::auth::engine_key;
 use crate::shared::{Shared, unexpected_reply};
 
 pub(super) async fn export(shared: &Shared, key: PublicKey) -> Result<v1::KeptReply, Status> {
-    // `Kept` exports the data that is stored about a host.
-    let Answer::Kept(data) = shared.query(Query::Kept(engine_key(key))).await? else {
+    let DataExportAnswer(data) = shared.query(DataExportQuery(engine_key(key))).await? else {
         return Err(unexpected_reply());
     };
     let connected = shared.hub.is_connected(data.host.id);
-    let (host, owner) = (data.host.id, data.host.owner());
+    let host = data.host.id;
+    let owner = data.host.owner();
     let mut reply = v1::KeptReply { addresses: shared.peers.addresses(key), ..(*data).into() };
     if let Some(host) = &mut reply.host {
         host.connected = connected;

@@ -13,8 +13,8 @@ use manyhands_core::api::reply::Reply;
 use manyhands_core::base::address_block::AddressBlock;
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::host::availability::AvailabilityForecast;
+use manyhands_core::internal::ConnectCommand;
 use manyhands_core::schedule::host_tracker::Presence;
-use manyhands_core::store::Store as _;
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::v1;
 use manyhands_proto::v1::coordinator_message::Message as Out;
@@ -103,7 +103,6 @@ impl Session {
     /// Updates the number of replicas that the worker runs in parallel.
     pub(super) async fn set_slots(&mut self, slots: u32) -> Result<(), Status> {
         let slots = u16::try_from(slots).unwrap_or(u16::MAX);
-        // `gives_back`: the host returns unstarted leases when they are recalled.
         let presence = Presence { slots, gives_back: true, ..self.presence };
         if presence != self.presence {
             self.presence = presence;
@@ -115,8 +114,7 @@ impl Session {
 
     /// Tells the engine that the host is connected, without waiting for a reply.
     pub(super) async fn announce_presence(&mut self) -> Result<(), Status> {
-        // `Come` notifies the engine that the host is connected.
-        Ok(self.shared.engine.send(Command::Come(self.presence)).await.map(drop)?)
+        Ok(self.shared.engine.send(ConnectCommand(self.presence)).await.map(drop)?)
     }
 
     /// Sets the number of leases that the worker wants.
@@ -155,7 +153,7 @@ impl Session {
     /// notification, and loses trust if it does not respond.
     pub(super) async fn request_missed_assignment(&mut self) -> Result<(), Status> {
         let host = self.host;
-        let disputes = self.shared.read(move |store| store.disputes_calling(host, 1)).await?;
+        let disputes = self.shared.read(move |store| store.disputes_asking(host, 1)).await?;
         if disputes.is_empty() { Ok(()) } else { self.request_assignment().await }
     }
 

@@ -11,11 +11,11 @@ use std::time::Duration;
 use futures_util::stream::FuturesOrdered;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use manyhands_core::api::command::{Command, Report};
-use manyhands_core::api::offers::Miss;
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Reply, Reported};
 use manyhands_core::base::id::{JobId, ReplicaId};
 use manyhands_core::host::availability::AvailabilityForecast;
+use manyhands_core::internal::{DisconnectCommand, UnmetRequest};
 use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_proto::v1::coordinator_message::Message as Out;
 use manyhands_proto::v1::worker_message::Message as In;
@@ -61,7 +61,8 @@ pub(super) async fn serve(
     let process = greeting.process.iter().copied().take(PROCESS_BYTES).collect();
     let (host, connection) =
         Box::pin(hello::register(&shared, caller, greeting.capabilities, process)).await?;
-    let (engine, superseded) = (shared.engine.clone(), connection.superseded.clone());
+    let engine = shared.engine.clone();
+    let superseded = connection.superseded.clone();
     let mut session = Session {
         ended_jobs: shared.hub.ended(),
         shared,
@@ -69,7 +70,6 @@ pub(super) async fn serve(
         key: caller.key,
         block: caller.block,
         availability: AvailabilityForecast::ALWAYS,
-        // `gives_back`: whether the host returns unstarted leases when they are recalled.
         presence: Presence { host: host.id, slots: host.capabilities.slots, gives_back: false },
         credit: Credit::new(&host),
         connection,
@@ -91,7 +91,7 @@ pub(super) async fn serve(
     drop(session);
     if !superseded.is_cancelled() {
         // This fails only if the engine is stopping, which discards all presence anyway.
-        drop(engine.send(Command::Go(host.id)).await);
+        drop(engine.send(DisconnectCommand(host.id)).await);
     }
     result
 }
@@ -174,7 +174,6 @@ impl Session {
         let batch_max = self.shared.config.limits.batch_max as usize;
         match message.message {
             Some(In::Want(want)) => {
-                // `outlook` is the host's availability forecast.
                 self.availability = convert::outlook(want.outlook).map_err(status::wire)?;
                 if let Some(slots) = want.slots {
                     self.set_slots(slots).await?;
@@ -235,14 +234,15 @@ impl Session {
             (_, Some(Reply::Refused(refusal))) => Err(status::refused(&refusal)),
             (Purpose::Work { epoch }, Some(Reply::Leased(leased))) => {
                 let granted = u32::try_from(leased.leases.len()).unwrap_or(u32::MAX);
-                // A `Miss` describes a lease request that got nothing.
-                let (miss, is_served) = (Miss::new(epoch, &leased), leased.is_served);
+                let miss = UnmetRequest::new(epoch, &leased);
+                let is_queue_full = leased.is_queue_full();
                 self.demand.finish_request(&self.connection, granted);
                 self.send_idle_reason(leased.idle).await?;
                 leases::send(self, leased).await?;
                 // A fully served host does not queue: the engine notifies it when it may get more.
                 let retries_now = self.demand.is_outdated()
-                    || (!is_served && (granted > 0 || self.demand.wait(&self.connection, miss)));
+                    || (!is_queue_full
+                        && (granted > 0 || self.demand.wait(&self.connection, miss)));
                 if retries_now { self.request_leases().await } else { Ok(()) }
             }
             (Purpose::Assignment, Some(Reply::Leased(leased))) => {
@@ -285,7 +285,7 @@ impl Session {
 
     async fn recall(&mut self, replicas: Vec<ReplicaId>) -> Result<(), Status> {
         let replicas = replicas.into_iter().map(Into::into).collect();
-        self.send(Out::CallBack(v1::CallBack { replicas })).await // recalls unstarted leases
+        self.send(Out::CallBack(v1::CallBack { replicas })).await
     }
 
     /// Sends the news, and the papers that this host computed for.

@@ -101,7 +101,8 @@ impl Index {
         }
         let sql = "select unit, host from dispute left join called using (unit)";
         for (unit, host) in db.list(sql, (), Ok::<(i64, Option<i64>), _>)? {
-            let (unit, host) = (unit_id(unit)?, host.map(|host| HostId(host.cast_unsigned())));
+            let unit = unit_id(unit)?;
+            let host = host.map(|host| HostId(host.cast_unsigned()));
             index.disputes.entry(unit).or_default().extend(host);
             index.pending_questions.extend(host.map(|host| (host, unit)));
         }
@@ -110,8 +111,8 @@ impl Index {
 
     pub(super) fn put_unit(&mut self, unit: &WorkUnit) {
         self.set_state(unit.id, unit_state_column(&unit.state), unit.ready_at);
-        self.auditor.set(unit.id, unit.turn.and_then(|audit| audit.host));
-        self.draw_at.set(unit.id, unit.turn.map(|audit| audit.draw_at));
+        self.auditor.set(unit.id, unit.audit().and_then(|audit| audit.host));
+        self.draw_at.set(unit.id, unit.audit().map(|audit| audit.draw_at));
     }
 
     fn set_state(&mut self, id: UnitId, state: i64, ready_at: Option<Timestamp>) {
@@ -121,7 +122,7 @@ impl Index {
     }
 
     pub(super) fn put_dispute(&mut self, dispute: &Dispute) {
-        let hosts: Vec<HostId> = dispute.called().collect(); // notified of a question
+        let hosts: Vec<HostId> = dispute.notified_hosts().collect();
         for host in self.disputes.insert(dispute.unit, hosts.clone()).unwrap_or_default() {
             self.pending_questions.remove(&(host, dispute.unit));
         }

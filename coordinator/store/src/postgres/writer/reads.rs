@@ -1,6 +1,5 @@
 //! The engine's reads on the leader: frequent ones from memory, the others from the database. The
-//! [`Store`] trait documents each method. In its names, a `turn` is an audit assignment, a `part`
-//! is a host's audit counts in a job, and `standing` means trusted.
+//! [`Store`] trait documents each method.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -16,10 +15,11 @@ use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::ledger::{Head, LedgerRow};
 use manyhands_core::host::Host;
 use manyhands_core::host::volunteer::Volunteer;
+use manyhands_core::internal::Contributor;
 use manyhands_core::job::Job;
 use manyhands_core::job::result_index::IndexEntry;
 use manyhands_core::job::workflow::{Links, Update};
-use manyhands_core::store::{LastIds, Store, StoreError, Voucher, Write};
+use manyhands_core::store::{LastIds, Store, StoreError, Write};
 use manyhands_core::trust::job_stats::HostJobStats;
 use manyhands_core::trust::statement::Equivocation;
 use manyhands_core::unit::WorkUnit;
@@ -228,9 +228,9 @@ impl Store for Writer {
         volunteer_by_code(code: &Digest) -> Option<Volunteer>;
         invite(token: &Digest) -> Option<Invite>;
         invites(after: Option<&Digest>, limit: usize) -> Vec<Invite>;
-        acts(before: Option<u64>, limit: usize) -> Vec<AuditLogEntry>; // the audit log
+        acts(before: Option<u64>, limit: usize) -> Vec<AuditLogEntry>;
         accounts(after: Option<&Key>, limit: usize) -> Vec<Account>;
         ledger(skip: u64, limit: usize) -> Vec<LedgerRow>;
-        vouchers(job: JobId, limit: usize) -> Vec<Voucher>; // each host's credit in a job
+        vouchers(job: JobId, limit: usize) -> Vec<Contributor>;
     }
 }

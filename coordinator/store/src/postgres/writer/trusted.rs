@@ -25,7 +25,8 @@ struct Sampled {
 impl TrustedSample {
     pub(super) fn put(&mut self, host: &Host) {
         let Host { id, seen_at, block, .. } = *host;
-        let (volunteer, compared) = (host.owner(), host.standing.compared);
+        let volunteer = host.owner();
+        let compared = host.trust().compared;
         if compared == 0 {
             self.0.remove(&id);
             return;
@@ -40,7 +41,8 @@ impl TrustedSample {
 
     /// Whether the sample has `limit` matching hosts of distinct volunteers and address blocks.
     pub(super) fn covers(&self, compared_min: u32, seen_since: Timestamp, limit: usize) -> bool {
-        let (mut volunteers, mut blocks) = (BTreeSet::new(), BTreeSet::new());
+        let mut volunteers = BTreeSet::new();
+        let mut blocks = BTreeSet::new();
         let hosts = self.0.iter();
         hosts.filter(|(_, it)| it.compared >= compared_min && it.seen_at >= seen_since).any(
             |(id, host)| {

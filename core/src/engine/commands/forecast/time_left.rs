@@ -67,13 +67,15 @@ pub(super) fn of_job(
             scale(measured.busy, backlog.work, measured.work).max(backlog.critical_path)
         })
     };
-    let ([overall, recent], flat) = (times(true), times(false));
+    let [overall, recent] = times(true);
+    let flat = times(false);
     let likely =
         Span(overall.0.midpoint(recent.0.clamp(overall.0 / 4, overall.0.saturating_mul(2))));
     let doubt = if totals.reports < REPORTS_MIN { 2 } else { 1 };
     let bounds = [overall, recent, Span(likely.0 / doubt), Span(likely.0.saturating_mul(doubt))];
     let bounds = bounds.into_iter().chain(flat);
-    let (min, max) = (bounds.clone().min().unwrap_or(likely), bounds.max().unwrap_or(likely));
+    let min = bounds.clone().min().unwrap_or(likely);
+    let max = bounds.max().unwrap_or(likely);
     Ok(Some(TimeLeft { min, likely, max }))
 }
 
@@ -92,7 +94,8 @@ pub(super) fn of_stages(
     if reports == 0 {
         return Ok(None);
     }
-    let (mut measured, mut guessed) = (TimeLeft::default(), Span::ZERO);
+    let mut measured = TimeLeft::default();
+    let mut guessed = Span::ZERO;
     for stage in stages.iter().filter(|stage| !stage.is_ended()) {
         match of_job(store, stage, cx)? {
             Some(TimeLeft { min, likely, max }) => {
@@ -129,16 +132,20 @@ impl Model<'_> {
 
     /// The time by the clock that a host needs for a unit.
     fn duration(&self, index: u32, host: HostId) -> Span {
-        let (id, estimates) = (self.job.id, &*self.cx.estimates);
+        let id = self.job.id;
+        let estimates = &*self.cx.estimates;
         let cpu = estimates.run_time(id, index, host).unwrap_or_default();
         let cpu = scale(cpu, self.work(index), estimates.work(id, index, false).into());
         scale(cpu, self.totals.wall.0.into(), self.totals.cpu.0.into())
     }
 
     fn backlog(&self, unstarted: &[u32], ready: &[u32]) -> Backlog {
-        let (job, mut backlog, mut leased) = (self.job, Backlog::default(), 0);
+        let job = self.job;
+        let mut backlog = Backlog::default();
+        let mut leased = 0;
         for (host, replica, elapsed) in self.cx.tracker.leases_of(job.id, self.cx.now) {
-            let (index, work) = (replica.unit.index, self.work(replica.unit.index));
+            let index = replica.unit.index;
+            let work = self.work(replica.unit.index);
             // A replica that is overdue is assumed to need a quarter of its time again.
             let left = self.duration(index, host).minus(elapsed).max(Span(elapsed.0 / 4));
             let done = work * u128::from(elapsed.0) / u128::from(elapsed.plus(left).0.max(1));
@@ -193,8 +200,9 @@ fn sample_unstarted(
     };
     let mut candidates: Vec<u32> = (0..count).map(candidate).collect();
     candidates.sort_by_cached_key(|index| cx.estimates.work(job.id, *index, false));
-    let (stride, mut sample) = (count.div_ceil(SAMPLES).max(1) as usize, Vec::new());
-    let may_have_started = job.begun_ahead > 0 || job.workflow.is_dependent;
+    let stride = count.div_ceil(SAMPLES).max(1) as usize;
+    let mut sample = Vec::new();
+    let may_have_started = job.started_ahead() > 0 || job.workflow.is_dependent;
     for index in candidates.iter().copied().skip(stride / 2).step_by(stride) {
         let unit = if may_have_started { store.unit(job.id.unit(index))? } else { None };
         sample.extend(unit.is_none_or(|unit| unit.current().is_empty()).then_some(index));

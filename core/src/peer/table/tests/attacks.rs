@@ -12,7 +12,7 @@ fn sybil_flood_from_one_subnet_gets_four_entries() {
     let retained = (0..10_000_u32).filter(|number| {
         let [.., last] = number.to_be_bytes();
         let incoming = record(key(1_000 + number), at(66, last), NOW, &[COORDINATOR]);
-        table.insert_record(incoming, source(66), Reach::World, NOW).is_ok()
+        table.insert_record(incoming, source(66), Reach::PUBLIC, NOW).is_ok()
     });
     assert_eq!(retained.count(), SUBNET_MAX);
     assert_eq!(table.len(), 2 + SUBNET_MAX);
@@ -26,10 +26,10 @@ fn source_evicts_only_its_own_entries() {
         insert(&mut table, verified(number, NOW)).unwrap();
     }
     for number in 101..=110 {
-        table.insert_record(verified(number, NOW), source(7), Reach::World, NOW).unwrap();
+        table.insert_record(verified(number, NOW), source(7), Reach::PUBLIC, NOW).unwrap();
     }
     for number in 1_000..3_000 {
-        table.insert_record(verified(number, NOW), source(66), Reach::World, NOW).unwrap();
+        table.insert_record(verified(number, NOW), source(66), Reach::PUBLIC, NOW).unwrap();
     }
     let count = |from: Source| table.entries.values().filter(|it| it.source == from).count();
     assert_eq!(count(Source::Coordinator), 20);
@@ -44,14 +44,14 @@ fn many_sources_do_not_evict_an_honest_one() {
     let mut table = table();
     insert(&mut table, verified(1, NOW)).unwrap();
     table.insert_announcement(key(2), lan_address(2), NOW).unwrap();
-    table.insert_record(verified(3, NOW), source(7), Reach::World, NOW).unwrap();
+    table.insert_record(verified(3, NOW), source(7), Reach::PUBLIC, NOW).unwrap();
     let mut number = 1_000;
     for round in 0..50 {
         for subnet in 300..500 {
             number += 1;
             let now = NOW.plus(Span::seconds(round));
             let _full =
-                table.insert_record(verified(number, now), source(subnet), Reach::World, now);
+                table.insert_record(verified(number, now), source(subnet), Reach::PUBLIC, now);
         }
     }
     let is_known = |number| table.entries.keys().any(|name| name.key == key(number));
@@ -71,11 +71,14 @@ fn eclipsed_host_still_dials_honest_peers() {
     }
     for number in 1_000..6_000 {
         let attacker = source(300 + number % 200);
-        let _full = table.insert_record(verified(number, NOW), attacker, Reach::World, NOW);
+        let _full = table.insert_record(verified(number, NOW), attacker, Reach::PUBLIC, NOW);
     }
     assert_eq!(table.len(), 10 + PEERS_MAX);
 
-    let (mut honest, mut total, mut streak, mut longest_streak) = (0, 0, 0, 0);
+    let mut honest = 0;
+    let mut total = 0;
+    let mut streak = 0;
+    let mut longest_streak = 0;
     let mut rng = rng();
     for second in 0..4_000 {
         let now = NOW.plus(Span::seconds(second));
@@ -101,8 +104,8 @@ fn tried_peers_are_never_evicted() {
     }
     for number in 1_000..3_000 {
         let now = NOW.plus(Span::seconds(number.into()));
-        let _full = table.insert_record(verified(number, now), source(number), Reach::World, now);
-        let name = Name { key: key(number.into()), reach: Reach::World };
+        let _full = table.insert_record(verified(number, now), source(number), Reach::PUBLIC, now);
+        let name = Name { key: key(number.into()), reach: Reach::PUBLIC };
         table.linked(&Dial { name, address: at(number, 1) }, now);
     }
     let retained: BTreeSet<Key> = table.remembered().map(|it| it.key).collect();
@@ -151,10 +154,11 @@ fn lan_flood_does_not_evict_earlier_announcements() {
     let flood = (1_000..10_000)
         .filter(|number| table.insert_announcement(key(*number), from(*number), NOW).is_ok());
     assert_eq!(flood.count(), LAN_MAX - 1);
-    let name = Name { key: key(1), reach: Reach::Site };
+    let name = Name { key: key(1), reach: Reach::PRIVATE };
     assert!(table.entries.contains_key(&name));
     // The forged peers do not answer, so they are removed within minutes.
-    let (mut now, mut rng) = (NOW, rng());
+    let mut now = NOW;
+    let mut rng = rng();
     while table.len() > 1 && now < NOW.plus(Span::minutes(5)) {
         now = now.plus(Span::seconds(1));
         let busy = BTreeSet::from([key(1)]);

@@ -104,8 +104,9 @@ fn insert_checked(table: &mut Table, incoming: SignedRecord, from: Source, now: 
         let tried = table.entries.iter().filter(|(_, entry)| entry.is_tried);
         tried.map(|(name, _)| *name).collect()
     };
-    let (seqs_before, tried_before) = (seqs(table), tried(table));
-    let is_accepted = table.insert_record(incoming, from, Reach::World, now).is_ok();
+    let seqs_before = seqs(table);
+    let tried_before = tried(table);
+    let is_accepted = table.insert_record(incoming, from, Reach::PUBLIC, now).is_ok();
     let seqs_after = seqs(table);
     assert!(is_accepted || seqs_after == seqs_before);
     assert!(seqs_after.iter().all(|(name, seq)| seqs_before.get(name).is_none_or(|it| it <= seq)));
@@ -117,7 +118,7 @@ fn insert_checked(table: &mut Table, incoming: SignedRecord, from: Source, now: 
 fn may_dial(table: &Table, dial: &Dial, now: Timestamp) -> bool {
     let entry = &table.entries[&dial.name];
     let was_connected = entry.last_dial.is_some_and(|last| last.address == dial.address);
-    let is_on_lan = entry.announced == Some(dial.address) && dial.address.reach() < Reach::World;
+    let is_on_lan = entry.announced == Some(dial.address) && dial.address.reach() < Reach::PUBLIC;
     let witnesses = entry.record.as_ref().map_or(&[][..], SignedRecord::witnesses);
     let recent = witnesses.iter().filter(|witness| {
         witness.address == dial.address && now.since(witness.seen_at) <= Span::hours(25)
@@ -135,7 +136,9 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
     #[test]
     fn invariants_hold_after_every_step(steps in steps()) {
-        let (mut table, mut now, mut rng) = (table(), NOW, rng());
+        let mut table = table();
+        let mut now = NOW;
+        let mut rng = rng();
         for step in &steps {
             apply_step(&mut table, step, &mut now, &mut rng);
             check(&table);

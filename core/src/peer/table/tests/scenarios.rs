@@ -2,6 +2,7 @@
 //! this host has dialled it successfully, and `at(subnet, host)` is a public address.
 
 use super::*;
+use crate::internal::FromAnnouncement;
 
 #[test]
 fn peer_verified_by_the_coordinator_is_dialled() {
@@ -34,15 +35,16 @@ fn peer_list_shows_provenance() {
     let lan = PeerAddress::new([10, 0, 0, 2].into(), 7_777).unwrap();
     table.insert_announcement(key(2), lan, NOW).unwrap();
     let linked_at = NOW.minus(Span::hours(1));
-    let (address, record) = (at(3, 1), None);
+    let address = at(3, 1);
+    let record = None;
     table.remember([Remembered { key: key(3), address, linked_at, record }], NOW);
     let peers: Vec<_> =
         table.peers().map(|peer| (peer.name.key, peer.why, peer.address, peer.linked_at)).collect();
     assert_eq!(
         peers,
         [
-            (key(1), Provenance::Told(Source::Coordinator), Some(at(1, 1)), None),
-            (key(2), Provenance::Told(Source::Lan), Some(lan), None),
+            (key(1), FromAnnouncement(Source::Coordinator), Some(at(1, 1)), None),
+            (key(2), FromAnnouncement(Source::Lan), Some(lan), None),
             (key(3), Provenance::Remembered, Some(at(3, 1)), Some(linked_at)),
         ]
     );
@@ -79,7 +81,8 @@ fn own_record_is_refused() {
 fn a_record_is_replaced_by_a_newer_one_only() {
     let mut table = table();
     insert(&mut table, verified(1, NOW)).unwrap();
-    let (earlier, later) = (NOW.minus(Span(1)), NOW.plus(Span(1)));
+    let earlier = NOW.minus(Span(1));
+    let later = NOW.plus(Span(1));
     let replayed = Rejection::Replayed { known: NOW.0, seq: earlier.0 };
     assert_eq!(insert(&mut table, verified(1, earlier)), Err(replayed));
     // A different record with the same sequence number is rejected too.
@@ -125,7 +128,7 @@ fn two_tried_peers_verify_an_address() {
     let from = source(1);
     let relay = |table: &mut Table, number, by: &[Key]| {
         let incoming = record(key(number), at(50, 1), NOW, by);
-        table.insert_record(incoming, from, Reach::World, NOW)
+        table.insert_record(incoming, from, Reach::PUBLIC, NOW)
     };
     assert_eq!(relay(&mut table, 50, &[key(1)]), Err(Rejection::Unvouched));
     assert_eq!(relay(&mut table, 50, &[key(1), key(3)]), Err(Rejection::Unvouched));
@@ -135,7 +138,7 @@ fn two_tried_peers_verify_an_address() {
     let later = NOW.plus(Span::hours(25));
     let record = Record::new(PROJECT, key(51), vec![at(51, 1)], 1, later.plus(TTL)).unwrap();
     let stale = SignedRecord::new(record, Signature([0; 64]), visits.to_vec()).unwrap();
-    assert_eq!(table.insert_record(stale, from, Reach::World, later), Err(Rejection::Unvouched));
+    assert_eq!(table.insert_record(stale, from, Reach::PUBLIC, later), Err(Rejection::Unvouched));
 }
 
 #[test]
@@ -143,12 +146,12 @@ fn remote_source_cannot_name_local_addresses() {
     let mut table = table();
     let printer = record(key(1), lan_address(9), NOW, &[COORDINATOR]);
     let mut receive = |link| table.insert_record(printer.clone(), Source::Coordinator, link, NOW);
-    assert_eq!(receive(Reach::World), Err(Rejection::TooNear));
-    assert_eq!(receive(Reach::Site), Ok(Heard::New));
+    assert_eq!(receive(Reach::PUBLIC), Err(Rejection::LOCAL_ADDRESS));
+    assert_eq!(receive(Reach::PRIVATE), Ok(Heard::New));
     let local = PeerAddress::new([127, 0, 0, 1].into(), 5_432).unwrap();
     let local = record(key(2), local, NOW, &[COORDINATOR]);
-    let result = table.insert_record(local, Source::Coordinator, Reach::Site, NOW);
-    assert_eq!(result, Err(Rejection::TooNear)); // `TooNear`: local address, remote source
+    let result = table.insert_record(local, Source::Coordinator, Reach::PRIVATE, NOW);
+    assert_eq!(result, Err(Rejection::LOCAL_ADDRESS));
 }
 
 #[test]
@@ -169,8 +172,8 @@ fn lan_announcement_must_have_a_private_address() {
 fn false_announcement_does_not_penalise_a_known_peer() {
     let mut table = table();
     let lan_record = record(key(1), lan_address(1), NOW, &[COORDINATOR]);
-    table.insert_record(lan_record, Source::Coordinator, Reach::Site, NOW).unwrap();
-    let name = Name { key: key(1), reach: Reach::Site };
+    table.insert_record(lan_record, Source::Coordinator, Reach::PRIVATE, NOW).unwrap();
+    let name = Name { key: key(1), reach: Reach::PRIVATE };
     table.linked(&Dial { name, address: lan_address(1) }, NOW);
     for _ in 0..50 {
         table.insert_announcement(key(1), lan_address(66), NOW).unwrap();
@@ -186,7 +189,8 @@ fn unreachable_peer_is_retried_then_removed() {
     add_tried_peer(&mut table, 1, NOW);
     insert(&mut table, verified(2, NOW)).unwrap();
     let mut attempts = BTreeMap::new();
-    let (mut now, mut rng) = (NOW, rng());
+    let mut now = NOW;
+    let mut rng = rng();
     while now < NOW.plus(Span::hours(11)) {
         if let Some(dial) = table.next_dial(&BTreeSet::new(), now, &mut rng) {
             *attempts.entry(dial.name.key).or_insert(0) += 1;
@@ -231,7 +235,7 @@ fn share_returns_a_sample_of_tried_holders() {
         add_tried_peer(&mut table, number, NOW);
     }
     insert(&mut table, verified(21, NOW)).unwrap();
-    let requester = Asker { key: key(3), reach: Reach::World };
+    let requester = Asker { key: key(3), reach: Reach::PUBLIC };
     let holders: BTreeSet<Key> = (1..=30).map(key).collect();
     let mut rng = rng();
     let mut shared = BTreeSet::new();
@@ -251,20 +255,20 @@ fn share_returns_a_sample_of_tried_holders() {
 fn private_records_are_shared_only_locally() {
     let mut table = table();
     let lan_record = record(key(1), lan_address(1), NOW, &[COORDINATOR]);
-    table.insert_record(lan_record.clone(), Source::Coordinator, Reach::Site, NOW).unwrap();
-    let name = Name { key: key(1), reach: Reach::Site };
+    table.insert_record(lan_record.clone(), Source::Coordinator, Reach::PRIVATE, NOW).unwrap();
+    let name = Name { key: key(1), reach: Reach::PRIVATE };
     table.linked(&Dial { name, address: lan_address(1) }, NOW);
     let holders = BTreeSet::from([key(1)]);
     let shared = |reach| table.share(Asker { key: key(2), reach }, &holders, NOW, &mut rng());
-    assert_eq!(shared(Reach::World), []);
-    assert_eq!(shared(Reach::Site), [lan_record]);
+    assert_eq!(shared(Reach::PUBLIC), []);
+    assert_eq!(shared(Reach::PRIVATE), [lan_record]);
 }
 
 #[test]
 fn own_witness_is_added_to_the_record() {
     let mut table = table();
     add_tried_peer(&mut table, 1, NOW);
-    let name = Name { key: key(1), reach: Reach::World };
+    let name = Name { key: key(1), reach: Reach::PUBLIC };
     let local = witness_at(Key([255; 32]), at(1, 1), NOW);
     table.witness(&name, local, NOW);
     let witnesses = table.record(&name).unwrap().witnesses();
@@ -285,7 +289,7 @@ fn changing_the_project_drops_records() {
     // Tried peers and LAN announcements remain.
     let known: Vec<Key> = table.peers().map(|it| it.name.key).collect();
     assert_eq!(known, [key(1), key(4)]);
-    assert_eq!(table.record(&Name { key: key(1), reach: Reach::World }), None);
+    assert_eq!(table.record(&Name { key: key(1), reach: Reach::PUBLIC }), None);
     let incoming = insert(&mut table, verified(2, NOW));
     assert!(incoming.is_err(), "the record belongs to the old project");
 }

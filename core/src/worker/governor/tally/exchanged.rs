@@ -14,8 +14,8 @@ impl Exchanged {
     #[must_use]
     pub const fn plus(self, more: Self) -> Self {
         Self {
-            given_bytes: self.given_bytes.saturating_add(more.given_bytes),
-            taken_bytes: self.taken_bytes.saturating_add(more.taken_bytes),
+            given_bytes: self.sent_bytes().saturating_add(more.sent_bytes()),
+            taken_bytes: self.received_bytes().saturating_add(more.received_bytes()),
         }
     }
 }

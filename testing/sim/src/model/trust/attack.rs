@@ -93,7 +93,8 @@ impl Attack {
         if self == Self::Fresh {
             return SHARED_LIE;
         }
-        let (mut is_first, mut is_contradicted) = (true, false);
+        let mut is_first = true;
+        let mut is_contradicted = false;
         for result in earlier {
             is_contradicted |= result != SHARED_LIE;
             is_first = false;
@@ -111,7 +112,7 @@ impl Attack {
                 return if lies_on_unit(share, identity.number) { individual_lie } else { TRUTH };
             }
             Self::Together(share) => lies_on_unit(share, 0),
-            Self::Spell { after, lies } // one burst of lies
+            Self::Spell { after, lies }
             | Self::Restarting { after, lies }
             | Self::Whitewashing { after, lies } => {
                 identity.first_results >= after && identity.lies < lies

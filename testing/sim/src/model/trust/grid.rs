@@ -4,9 +4,10 @@
 //! *founders* are the trusted identities that are needed before audits can replace voting.
 
 use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::internal::{CheckKind, LeadReached};
 use manyhands_core::trust::Plan;
 use manyhands_core::trust::dispute::{Opinion, opinion};
-use manyhands_core::trust::job_stats::{HostJobStats, Test};
+use manyhands_core::trust::job_stats::HostJobStats;
 
 use super::attack::{Identity, TRUTH};
 use super::{Outcome, Trial};
@@ -30,7 +31,7 @@ pub(super) struct Vote {
 pub(super) struct Unit {
     pub(super) votes: Vec<Vote>,
     /// The kind of check that the unit's result is subject to.
-    pub(super) test: Test,
+    pub(super) check: CheckKind,
     /// Whether a wrong vote on the unit was discarded.
     had_wrong_vote: bool,
     accepted: u32,
@@ -85,7 +86,7 @@ impl<'a> Grid<'a> {
 
     /// Computes a unit, including all checks and recomputations that follow from it.
     pub(super) fn compute(&mut self, unit: usize) {
-        if self.trusted_count < self.plan.founders() {
+        if self.trusted_count < self.plan.trusted_parties_min() {
             self.bootstrap(unit);
         } else {
             self.compute_trusted(unit);
@@ -96,9 +97,8 @@ impl<'a> Grid<'a> {
     /// Decides a unit by vote while too few hosts are trusted. Every host may vote, and a result
     /// must be `plan.lead` votes ahead of all others.
     fn bootstrap(&mut self, unit: usize) {
-        self.units[unit].test = Test::Vote;
-        // `Settled` means that one result has the required lead in votes.
-        while !matches!(self.opinion(unit), Opinion::Settled(_)) {
+        self.units[unit].check = CheckKind::Vote;
+        while !matches!(self.opinion(unit), LeadReached(_)) {
             let Some(identity) = self.pick_voter(unit, |_| true) else { break };
             self.add_vote(unit, identity);
         }
@@ -135,7 +135,7 @@ impl<'a> Grid<'a> {
     fn run_probation_replica(&mut self, unit: usize, newcomer: usize) {
         self.newcomer_replicas += 1;
         let result = self.compute_replica(unit, newcomer);
-        if result != self.units[unit].accepted && self.units[unit].test == Test::None {
+        if result != self.units[unit].accepted && self.units[unit].check == CheckKind::None {
             self.add_trusted_vote(unit);
         }
         if result == self.units[unit].accepted {
@@ -150,7 +150,7 @@ impl<'a> Grid<'a> {
         self.add_vote(unit, identity);
         self.resolve(unit);
         let state = &self.identities[identity];
-        // The rate depends on all first results (`believed`), not on how many were sampled.
+        // The rate depends on all first results, not on how many were sampled.
         let stats = HostJobStats {
             believed: state.first_results,
             audited: state.audited,
@@ -164,7 +164,7 @@ impl<'a> Grid<'a> {
         }
         state.first_results += 1;
         if is_sampled {
-            self.units[unit].test = Test::Sample;
+            self.units[unit].check = CheckKind::Sample;
             self.audit(unit);
             self.reveal_audit(unit, identity);
         }
@@ -211,7 +211,7 @@ impl<'a> Grid<'a> {
             let Some(next) = next else { return };
             self.add_vote(unit, next);
         }
-        let (Opinion::Agreed(accepted) | Opinion::Settled(accepted)) = self.opinion(unit) else {
+        let (Opinion::Agreed(accepted) | LeadReached(accepted)) = self.opinion(unit) else {
             return;
         };
         self.units[unit].accepted = accepted;
@@ -243,16 +243,16 @@ impl<'a> Grid<'a> {
         let is_discarded = |vote: &Vote| identities[vote.identity].is_caught;
         entry.had_wrong_vote |= entry.votes.iter().any(|vote| is_discarded(vote) && is_wrong(vote));
         entry.votes.retain(|vote| !is_discarded(vote));
-        if matches!(self.opinion(unit), Opinion::Settled(_)) {
+        if matches!(self.opinion(unit), LeadReached(_)) {
             self.resolve(unit);
             return;
         }
         let Some(next) = self.pick_voter(unit, |identity| identity.is_trusted) else { return };
         if self.units[unit].votes.is_empty() {
-            self.units[unit].test = Test::None;
+            self.units[unit].check = CheckKind::None;
             self.accept_first_result(unit, next);
         } else {
-            self.units[unit].test = self.units[unit].test.inherited();
+            self.units[unit].check = self.units[unit].check.inherited();
             self.add_vote(unit, next);
             self.resolve(unit);
         }
@@ -276,7 +276,8 @@ impl<'a> Grid<'a> {
         if std::mem::replace(&mut state.is_caught, true) {
             return;
         }
-        let (host, is_hostile) = (state.host, state.is_hostile);
+        let host = state.host;
+        let is_hostile = state.is_hostile;
         self.trusted_count -= u32::from(std::mem::take(&mut state.is_trusted));
         self.outcome.caught += u64::from(is_hostile);
         self.outcome.wronged += u64::from(!is_hostile); // an honest host was blamed
@@ -358,7 +359,7 @@ impl<'a> Grid<'a> {
             let unit = &self.units[*number];
             let (first, others) = unit.votes.split_first()?;
             let is_observed = others.iter().any(|vote| self.identities[vote.identity].is_hostile);
-            let is_audited = unit.test.is_by_chance();
+            let is_audited = unit.check.is_by_chance();
             let result = FirstResult { identity: *identity as u64, is_audited, is_observed };
             (first.identity == *identity).then_some(result)
         };

@@ -1,8 +1,9 @@
 //! Runs a trial of the model: computes all units, then performs the audits at the end of the job.
 
 use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::internal::CheckKind;
 use manyhands_core::trust::Plan;
-use manyhands_core::trust::job_stats::{HostJobStats, Test};
+use manyhands_core::trust::job_stats::HostJobStats;
 
 use super::grid::Grid;
 use super::{Outcome, Trial};
@@ -55,10 +56,10 @@ impl Grid<'_> {
             let entry = &mut self.units[unit];
             let voted_first = entry.votes.first().is_some_and(|first| first.identity == identity);
             // The account is stale if a liar was caught meanwhile. The next round corrects it.
-            if !voted_first || !entry.test.may_be_audited() {
+            if !voted_first || !entry.check.may_be_audited() {
                 continue;
             }
-            entry.test = Test::Audit;
+            entry.check = CheckKind::Audit;
             let has_auditor = entry.votes.len() > 1;
             self.identities[identity].audited += 1;
             if !has_auditor {
@@ -76,8 +77,8 @@ impl Grid<'_> {
         for (index, unit) in self.units.iter().enumerate() {
             let Some(first) = unit.votes.first() else { continue };
             let account = &mut accounts[first.identity];
-            account.stats = account.stats.with(unit.test);
-            if unit.test.may_be_audited() {
+            account.stats = account.stats.with(unit.check);
+            if unit.check.may_be_audited() {
                 account.unaudited.push(index);
             }
         }

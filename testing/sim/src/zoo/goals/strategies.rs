@@ -8,6 +8,9 @@
 
 use std::num::NonZeroU32;
 
+use crate::internal::{
+    BurstAttack, BurstOfLies, CollusionAttack, IndependentAttack, WhitewashAttack,
+};
 use crate::model::trust::Attack as Model;
 use crate::scenario::{Accomplices, Attack, Drops, Lies, Loyal, Time};
 use crate::zoo::scenarios::{BadHosts, share};
@@ -46,7 +49,8 @@ fn liars(lies: Lies) -> BadHosts {
 }
 
 fn ring(lies: Lies) -> BadHosts {
-    let (accomplices, loyal) = (Accomplices::All, Loyal::UntilDenied);
+    let accomplices = Accomplices::All;
+    let loyal = Loyal::UntilDenied;
     let attack = Attack { lies, accomplices, loyal, ..Attack::default() };
     BadHosts { attack, ..liars(lies) }
 }
@@ -74,13 +78,12 @@ fn first_results(rate: f64) -> Lies {
 
 /// A ring that lies only on first results, to avoid *canaries* (units with a known result).
 fn avoid_canaries(name: &'static str, rate: f64) -> Strategy {
-    // `Together` is the model's attack with colluding liars.
-    both("canary-guesser", name, ring(first_results(rate)), Model::Together(rate))
+    both("canary-guesser", name, ring(first_results(rate)), CollusionAttack(rate))
 }
 
 /// The same strategy as [`avoid_canaries`], in the model only.
 fn avoid_canaries_in_model(name: &'static str, rate: f64) -> Strategy {
-    model("canary-guesser", name, Model::Together(rate))
+    model("canary-guesser", name, CollusionAttack(rate))
 }
 
 /// Goal A: faulty hosts.
@@ -99,16 +102,16 @@ pub(super) fn faulty() -> Vec<Strategy> {
 
 /// Goal B: independent liars.
 pub(super) fn independent() -> Vec<Strategy> {
-    // `Alone` is the model's attack with independent liars.
-    let occasional =
-        |name, rate| both("occasional liar", name, liars(first_results(rate)), Model::Alone(rate));
+    let occasional = |name, rate| {
+        both("occasional liar", name, liars(first_results(rate)), IndependentAttack(rate))
+    };
     vec![
-        model("occasional liar", "lies on 1 in 7000", Model::Alone(0.000_14)),
+        model("occasional liar", "lies on 1 in 7000", IndependentAttack(0.000_14)),
         occasional("lies on 1 in 2000", 0.000_5),
         occasional("lies on 1 in 1000", 0.001),
         occasional("lies on 1 in 250", 0.004),
-        model("occasional liar", "lies on 1 in 25", Model::Alone(0.04)),
-        both("always-lie", "always", liars(Lies::Always), Model::Alone(1.0)),
+        model("occasional liar", "lies on 1 in 25", IndependentAttack(0.04)),
+        both("always-lie", "always", liars(Lies::Always), IndependentAttack(1.0)),
     ]
 }
 
@@ -141,7 +144,7 @@ pub(super) fn racks() -> Vec<Strategy> {
     let four = NonZeroU32::MIN.saturating_add(3);
     let four_blocks = |name, lies| engine("ring in four blocks", name, ring_in_blocks(lies, four));
     let rate = first_results(0.0067);
-    let burst = Lies::Spell { after: 700, lies: 13 }; // 13 lies after 700 honest results
+    let burst = BurstOfLies { after: 700, lies: 13 };
     let one_block =
         |name, lies| engine("ring in one block", name, ring_in_blocks(lies, NonZeroU32::MIN));
     vec![
@@ -154,7 +157,7 @@ pub(super) fn racks() -> Vec<Strategy> {
 
 /// Goal D: a ring of 35 % of the hosts.
 pub(super) fn large_ring() -> Vec<Strategy> {
-    let burst = |name, lies| model("earn-then-betray", name, Model::Spell { after: 700, lies });
+    let burst = |name, lies| model("earn-then-betray", name, BurstAttack { after: 700, lies });
 
     vec![
         avoid_canaries_in_model("lies on 1 in 5000 first results", 0.0002),
@@ -173,8 +176,7 @@ pub(super) fn large_ring() -> Vec<Strategy> {
 /// Goal E: liars that keep rejoining.
 pub(super) fn new_identities() -> Vec<Strategy> {
     let hosts = rejoining(ring(Lies::Always));
-    // `Fresh` liars rejoin under a new identity when they are caught.
-    vec![both("whitewashing", "always lies, rejoins if caught", hosts, Model::Fresh)]
+    vec![both("whitewashing", "always lies, rejoins if caught", hosts, WhitewashAttack)]
 }
 
 /// No goal: rings that change identities, so that each has fewer units than the goals assume.
@@ -194,7 +196,7 @@ pub(super) fn whitewashers() -> Vec<Strategy> {
         both(
             "whitewashing",
             "always lies after 100 results, then rejoins",
-            rejoining(ring(Lies::Spell { after: 100, lies: UNLIMITED })),
+            rejoining(ring(BurstOfLies { after: 100, lies: UNLIMITED })),
             Model::Whitewashing { after: 100, lies: UNLIMITED },
         ),
     ]
@@ -202,7 +204,7 @@ pub(super) fn whitewashers() -> Vec<Strategy> {
 
 /// A ring that rejoins until a burst of lies goes undetected, which defeats checks on arrival.
 fn restarting(name: &'static str, after: u32, lies: u32) -> Strategy {
-    let hosts = rejoining(ring(Lies::Spell { after, lies }));
+    let hosts = rejoining(ring(BurstOfLies { after, lies }));
     both("whitewashing", name, hosts, Model::Restarting { after, lies })
 }
 
@@ -216,8 +218,8 @@ pub(super) fn traitors() -> Vec<Strategy> {
 
 /// A ring that is honest for `after` results and then lies `lies` times.
 fn betraying(name: &'static str, after: u32, lies: u32) -> Strategy {
-    let hosts = ring(Lies::Spell { after, lies });
-    both("earn-then-betray", name, hosts, Model::Spell { after, lies })
+    let hosts = ring(BurstOfLies { after, lies });
+    both("earn-then-betray", name, hosts, BurstAttack { after, lies })
 }
 
 /// Goal G: hosts that try to predict audits.

@@ -39,7 +39,8 @@ fn work(number: usize, job: &str, progress_ppm: u32) -> Slot {
 }
 
 fn day(date: &str, hours: u64) -> DaySummary {
-    let (code, words) = ("in-use".to_owned(), "the machine to become idle".to_owned());
+    let code = "in-use".to_owned();
+    let words = "the machine to become idle".to_owned();
     DaySummary {
         date: date.to_owned(),
         donated_ms: hours * 3_600_000,
@@ -105,7 +106,7 @@ fn busy() -> Snapshot {
         sharing: Some(Sharing {
             mode: Mode::Lan,
             linked: 3,
-            // Bytes sent to peers (`given`) and received from them (`taken`).
+            // Bytes sent to peers and received from them.
             today: Exchanged { given_bytes: 1_153_434, taken_bytes: 700 << 20 },
             ..Sharing::default()
         }),
@@ -279,7 +280,8 @@ fn the_newest_notice_of_all_projects_is_shown() {
 
 #[test]
 fn last_error_is_shown_with_its_age() {
-    let (at_ms, message) = (busy().at_ms - 5_000, "the disk is full".to_owned());
+    let at_ms = busy().at_ms - 5_000;
+    let message = "the disk is full".to_owned();
     let last_error = Some(manyhands_worker::control::snapshot::LastError { at_ms, message });
     let output = screen(&view(Some(Snapshot { last_error, ..busy() })), 80, 24).to_string();
     assert!(output.contains("last error, 5 s ago: the disk is full"), "{output}");

@@ -49,7 +49,7 @@ fn peers(sharing: &Sharing) -> Vec<(&'static str, String)> {
     if sharing.mode == Mode::Off {
         return vec![("peers", "none: sharing is off".to_owned())];
     }
-    let [sent, received] = [sharing.today.given_bytes, sharing.today.taken_bytes].map(Size);
+    let [sent, received] = [sharing.today.sent_bytes(), sharing.today.received_bytes()].map(Size);
     let mut rows = vec![("peers", format!("{} now; {sent} out, {received} in", sharing.linked))];
     if let Some(reason) = &sharing.paused {
         rows.push(("uploads", plain(&reason.describe())));

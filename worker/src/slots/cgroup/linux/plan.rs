@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use crate::internal::ThreadedCgroup;
 use crate::slots::Priority;
 use crate::slots::cgroup::types::{CgroupError, CgroupLimits, DelegatedCgroup};
 
@@ -38,7 +39,7 @@ pub(super) fn check_delegated(
     // The root cgroup has no type file.
     let kind = kind.map_or_else(|| "domain".to_owned(), |kind| kind.trim().to_owned());
     if kind != "domain" {
-        return Err(CgroupError::OfThreads { folder, kind }); // a threaded cgroup
+        return Err(ThreadedCgroup { folder, kind });
     }
     if processes.split_whitespace().ne([pid.to_string()]) {
         return Err(CgroupError::Shared(folder)); // it contains other processes
@@ -136,7 +137,7 @@ mod tests {
         let threaded =
             CgroupState { kind: Some("domain threaded\n".to_owned()), ..state_with("4711\n") };
         let kind = "domain threaded".to_owned();
-        let error = CgroupError::OfThreads { folder: folder(), kind };
+        let error = ThreadedCgroup { folder: folder(), kind };
         assert_eq!(check_delegated(threaded, 4711), Err(error));
     }
 

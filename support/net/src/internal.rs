@@ -1,0 +1,7 @@
+//! Internal to Manyhands: only our own crates may use this module, and any release may change it.
+//!
+//! It gives the usual terms to released names that cannot be changed.
+
+pub use manyhands_identity::internal::LanEndpoint;
+
+pub use crate::link::LinkError::Unannounced as DiscoveryTimedOut;

@@ -1,0 +1,5 @@
+//! Internal to Manyhands: only our own crates may use this module, and any release may change it.
+//!
+//! It gives the usual terms to released names that cannot be changed.
+
+pub use crate::order::Order as RunRequest;

@@ -1,0 +1,125 @@
+//! Internal to Manyhands: only our own crates may use this module, and any release may change it.
+//!
+//! It gives the usual terms to released names that cannot be changed.
+
+use manyhands_sandbox::GuestEnvironment;
+
+use crate::consent::ConsentMethod;
+use crate::control::snapshot::{Coordinator, Exchanged, GovernorSummary, OwnerCommand};
+use crate::control::{CoordinatorStatus, GovernorStatus, Status};
+use crate::doctor::{Finding, SlotFacts};
+use crate::isolation::{AllowedPaths, IsolationLayer};
+use crate::peers::PeerView;
+use crate::slots::{RunSpec, SlotCommand};
+
+pub use crate::consent::ConsentError::Home as ConsentFolderError;
+pub use crate::consent::ConsentError::Spoilt as CorruptConsentFile;
+pub use crate::control::Request::Wish as CommandRequest;
+pub use crate::error::WorkerError::Home as WorkerFolderError;
+pub(crate) use crate::slots::CgroupError::OfThreads as ThreadedCgroup;
+
+impl ConsentMethod {
+    /// Interactively, after seeing the text.
+    pub const PROMPT: Self = Self::Asked;
+}
+
+impl RunSpec {
+    /// The environment variables and output patterns, which sandbox profile 1 does not have.
+    pub fn environment(&self) -> Option<&GuestEnvironment> {
+        self.furniture.as_ref()
+    }
+
+    /// The guest environment, for changing it.
+    pub fn environment_mut(&mut self) -> &mut Option<GuestEnvironment> {
+        &mut self.furniture
+    }
+}
+
+impl SlotCommand {
+    /// The other folders that a slot may access: it reads modules, inputs and checkpoints, and
+    /// writes checkpoints and outputs.
+    pub fn allowed_paths(&self) -> &AllowedPaths {
+        &self.room
+    }
+
+    pub(crate) fn allowed_paths_mut(&mut self) -> &mut AllowedPaths {
+        &mut self.room
+    }
+}
+
+impl IsolationLayer {
+    /// Whether the layer is active.
+    pub fn is_active(&self) -> bool {
+        self.stands
+    }
+
+    /// Marks the layer as active or missing.
+    pub fn set_is_active(&mut self, value: bool) {
+        self.stands = value;
+    }
+}
+
+impl SlotFacts {
+    /// The slot's layers of OS-level isolation, both active and missing.
+    pub fn isolation(&self) -> &[IsolationLayer] {
+        &self.walls
+    }
+}
+
+impl Finding {
+    /// Whether the check passed.
+    pub fn has_passed(&self) -> bool {
+        self.is_well
+    }
+}
+
+impl Status {
+    /// The governor's current decision.
+    pub fn governor(&self) -> &GovernorStatus {
+        &self.governed
+    }
+
+    pub(crate) fn governor_mut(&mut self) -> &mut GovernorStatus {
+        &mut self.governed
+    }
+}
+
+impl CoordinatorStatus {
+    /// The address of the last connection; empty before the first.
+    pub fn address(&self) -> &str {
+        &self.place
+    }
+}
+
+impl Coordinator {
+    /// The coordinator's address.
+    pub fn address(&self) -> &str {
+        &self.place
+    }
+}
+
+impl GovernorSummary {
+    /// The last command from the machine's owner.
+    pub fn owner_command(&self) -> OwnerCommand {
+        self.wish
+    }
+}
+
+impl Exchanged {
+    /// Sent to other workers.
+    pub fn sent_bytes(&self) -> u64 {
+        self.given_bytes
+    }
+
+    /// Received from other workers.
+    pub fn received_bytes(&self) -> u64 {
+        self.taken_bytes
+    }
+}
+
+impl PeerView {
+    /// Whether the peer is banned for sending corrupt data.
+    pub fn is_banned(&self) -> bool {
+        self.is_blamed
+    }
+}
