@@ -109,6 +109,10 @@ impl Job {
     pub fn hosts_with_results(&self) -> u32 {
         self.parts
     }
+
+    pub(crate) fn set_hosts_with_results(&mut self, value: u32) {
+        self.parts = value;
+    }
 }
 
 impl Account {

@@ -6,7 +6,7 @@ use crate::base::id::ReplicaId;
 use crate::engine::state::context::Context;
 use crate::engine::state::rows::Rows;
 use crate::engine::unit::blame;
-use crate::engine::unit::settle::approve;
+use crate::engine::unit::settle::reward_valid_replica;
 use crate::internal::CheckKind;
 use crate::unit::replica::{Replica, Verdict};
 use crate::unit::{UnitState, WorkUnit};
@@ -32,7 +32,7 @@ pub(crate) fn compare(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
     }
     if result == accepted {
         set_verdict(rows, id, Verdict::Valid);
-        approve(rows, id.unit, &[id.number], cx.now);
+        reward_valid_replica(rows, id, cx.now);
     } else if is_verified {
         set_verdict(rows, id, Verdict::Invalid);
         blame::blame(rows, id.unit, &replica, cx);
