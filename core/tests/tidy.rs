@@ -13,6 +13,8 @@ use std::{env, fs};
 
 use self::uses::Modules;
 
+#[path = "tidy/names.rs"]
+mod names;
 #[path = "tidy/uses.rs"]
 mod uses;
 
