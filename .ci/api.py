@@ -2,6 +2,9 @@
 
 cargo-semver-checks finds most breaks. It neither compares types nor looks at hidden items, so
 signatures.py does both.
+
+A new public item fails the check too, because the next release would freeze it. It belongs in its
+crate's module `internal`, which is left out, or else in api-additions.txt.
 """
 
 import json
@@ -18,6 +21,7 @@ from signatures import Api
 
 ROOT = Path(__file__).resolve().parents[1]
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")) / "api"
+ACCEPTED = ROOT / ".ci" / "api-additions.txt"
 
 STRICT = {"manyhands", "manyhands_task"}
 """The client library and the guest SDK, for which every finding is a failure."""
@@ -77,8 +81,25 @@ def semver_findings(released: Path, current: Path) -> list[str]:
     return [f"{lint}:{text}" for lint, text in findings if lint not in allowed]
 
 
+def read_accepted(text: str) -> set[str]:
+    """The entries of a list of accepted additions, which may have comments and empty lines."""
+    return {line.partition("#")[0].strip() for line in text.splitlines()} - {""}
+
+
+def addition_findings(before: Api, now: Api, accepted: set[str]) -> list[str]:
+    """The new public items that were not accepted, and the accepted ones that are not new."""
+    crates = now.crates.keys() - FOR_TESTS
+    added = {path for crate in crates for path in now.additions_since(before, crate)}
+    advice = f"move them into `internal`, or list them in {ACCEPTED.relative_to(ROOT)}"
+    groups = [
+        (f"new public items; {advice}", added - accepted),
+        (f"not new public items; remove them from {ACCEPTED.relative_to(ROOT)}", accepted - added),
+    ]
+    return ["\n  ".join([f"{title}:", *sorted(paths)]) for title, paths in groups if paths]
+
+
 def main(revision: str) -> int:
-    """Prints the breaks of each crate, and returns the exit status."""
+    """Prints the breaks of each crate and the additions, and returns the exit status."""
     released, current = document_release(revision), TARGET / "current"
     document(ROOT, current)
     before, now = Api(released), Api(current)
@@ -90,10 +111,16 @@ def main(revision: str) -> int:
             if crate not in STRICT:  # they may keep a released name as a hidden alias
                 text = text.replace("#[doc(hidden)]", "#[doc(inline)]")
             (current / crate).write_text(text)
-            breaks += semver_findings(released / f"{crate}.json", current / crate)
+            baseline = current / "released" / crate
+            baseline.parent.mkdir(exist_ok=True)
+            baseline.write_text(json.dumps(before.crates[crate]))
+            breaks += semver_findings(baseline, current / crate)
         print(f"{crate}: {len(before.items(crate))} released items, {len(breaks)} breaks")
         print(*(f"  {it}\n" for it in breaks), sep="", end="", flush=True)
         status |= bool(breaks)
+    for finding in addition_findings(before, now, read_accepted(ACCEPTED.read_text())):
+        print(finding)
+        status = 1
     return status
 
 

@@ -1,12 +1,41 @@
 """Lists every public path of a workspace with its types, from rustdoc's JSON, and compares two."""
 
 import json
+import re
 from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
 
 Json = dict[str, Any]
+
+INTERNAL_FILE = re.compile(r"(^|/)src/internal(\.rs$|/)")
+
+
+def without_internal(document: Json) -> Json:
+    """Unlinks a crate's module `internal`, and the inherent `impl` blocks in its files.
+
+    The items stay in the index, so one that is also exported at another path is still found there.
+    """
+    index = document["index"]
+
+    def is_internal_module(number: Any) -> bool:
+        entry = index.get(str(number))
+        return entry is not None and entry["name"] == "internal" and "module" in entry["inner"]
+
+    def is_internal_impl(number: Any) -> bool:
+        entry = index.get(str(number))
+        if entry is None or entry["span"] is None or entry["inner"]["impl"]["trait"] is not None:
+            return False
+        return INTERNAL_FILE.search(entry["span"]["filename"]) is not None
+
+    root = index[str(document["root"])]["inner"]["module"]
+    root["items"] = [it for it in root["items"] if not is_internal_module(it)]
+    for entry in index.values():
+        ((kind, body),) = entry["inner"].items()
+        if kind in ("struct", "enum", "union"):
+            body["impls"] = [it for it in body["impls"] if not is_internal_impl(it)]
+    return document
 
 
 class Item(NamedTuple):
@@ -27,10 +56,13 @@ class Named(NamedTuple):
 
 
 class Api:
-    """The crates of one revision."""
+    """The crates of one revision, without their modules `internal`."""
 
     def __init__(self, folder: Path) -> None:
-        self.crates = {file.stem: json.loads(file.read_bytes()) for file in folder.glob("*.json")}
+        self.crates = {
+            file.stem: without_internal(json.loads(file.read_bytes()))
+            for file in folder.glob("*.json")
+        }
         self.definitions = {
             (*entry["path"], entry["kind"]): (crate, number)
             for crate, document in self.crates.items()
@@ -55,6 +87,10 @@ class Api:
             for path, signature in released.items(crate).items()
             if path not in now or not self.is_same(signature, now[path])
         ]
+
+    def additions_since(self, released: "Api", crate: str) -> set[str]:
+        """The public paths of a crate that the release does not have."""
+        return self.items(crate).keys() - released.items(crate).keys()
 
     def is_same(self, old: Any, new: Any) -> bool:
         """Whether two signatures are equal, if a renamed type has its old name as an alias."""
