@@ -7,18 +7,19 @@
 //!
 //! Even seeds run two workers, odd ones three.
 
-mod hardware;
+mod disk;
 mod workload;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 use std::{env, fs, thread};
 
+use manyhands_test_support::clock::Clock;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::Value;
 
-use self::hardware::{Clock, Disk};
+use self::disk::Disk;
 use self::workload::Workload;
 use crate::grid::{Grid, JobNumber};
 use crate::process::{children, stdout};

@@ -7,6 +7,8 @@ pub mod bench_grid;
 #[cfg(unix)]
 pub mod browser;
 #[cfg(unix)]
+pub mod clock;
+#[cfg(unix)]
 pub mod governed;
 #[cfg(unix)]
 pub mod grid;

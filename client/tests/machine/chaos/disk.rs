@@ -1,12 +1,11 @@
-//! A disk that a test can fill, and a system clock that it can step.
+//! A disk that a test can fill.
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
-use std::os::unix::fs::FileExt as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
-use crate::process::{Environment, stderr};
+use crate::process::stderr;
 
 /// A small tmpfs, mounted on a data folder.
 pub(super) struct Disk(PathBuf);
@@ -45,35 +44,5 @@ impl Disk {
 impl Drop for Disk {
     fn drop(&mut self) {
         drop(Command::new("umount").arg("--lazy").arg(&self.0).status());
-    }
-}
-
-/// The system clock of the processes that start with [`Clock::environment`].
-pub(super) struct Clock {
-    library: PathBuf,
-    offset: PathBuf,
-}
-
-impl Clock {
-    /// Builds the preload library and its offset file, as `path` with different extensions.
-    pub(super) fn new(path: &Path) -> Self {
-        let (library, offset) = (path.with_extension("so"), path.with_extension("offset"));
-        let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/machine/chaos/clock.c");
-        let mut cc = Command::new("cc");
-        let output = cc.args(["-shared", "-fPIC", source, "-ldl", "-o"]).arg(&library).output();
-        let output = output.unwrap();
-        assert!(output.status.success(), "{}", stderr(&output));
-        fs::write(&offset, 0_i64.to_ne_bytes()).unwrap();
-        Self { library, offset }
-    }
-
-    pub(super) fn environment(&self) -> Environment {
-        vec![("LD_PRELOAD", self.library.clone()), ("CLOCK_OFFSET", self.offset.clone())]
-    }
-
-    /// Sets the clock `ahead_s` seconds ahead of the real one.
-    pub(super) fn set(&self, ahead_s: i64) {
-        let file = File::options().write(true).open(&self.offset).unwrap();
-        file.write_all_at(&ahead_s.to_ne_bytes(), 0).unwrap();
     }
 }
