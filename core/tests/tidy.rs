@@ -1,5 +1,4 @@
 //! Checks the whole repository against the mechanical conventions of CONTRIBUTING.md.
-#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 #![expect(
     clippy::disallowed_methods,
     reason = "the core does no I/O, but this test reads the repository"
@@ -13,9 +12,7 @@ use std::{env, fs};
 
 use self::uses::Modules;
 
-#[path = "tidy/names.rs"]
 mod names;
-#[path = "tidy/uses.rs"]
 mod uses;
 
 const LINES_MAX: usize = 500;

@@ -7,6 +7,7 @@ mod abi;
 mod alone;
 mod boinc;
 mod builds;
+mod differential;
 mod fortran;
 mod output;
 mod overrides;
@@ -32,7 +33,8 @@ use crate::builds::{
 };
 
 fn main() -> ExitCode {
-    trial::all(&[TESTS, fortran::TESTS].concat())
+    let listed = TESTS.iter().chain(fortran::TESTS).map(|&(name, test)| trial::new(name, test));
+    trial::run(listed.chain(differential::trials()).collect())
 }
 
 const TESTS: &[(&str, Test)] = trials!(

@@ -7,6 +7,7 @@
 
 mod backups;
 mod bad_input;
+mod check;
 mod cluster;
 mod colluders;
 mod consent;

@@ -7,7 +7,7 @@ use manyhands_core::worker::governor::reading::{Fact, Gauge};
 use manyhands_core::worker::governor::reason::Reason;
 use manyhands_core::worker::governor::tally::Use;
 
-use crate::fixture::{Fixture, MONDAY};
+use crate::governor::fixture::{Fixture, MONDAY};
 
 /// The design page, whose table must match this test.
 const GOVERNOR: &str = include_str!("../../src/worker/governor/GOVERNOR.md");

@@ -8,7 +8,7 @@ use manyhands_core::worker::governor::reason::Reason;
 use manyhands_core::worker::governor::{ControlCommand, Decision, GAP_MAX};
 use proptest::prelude::*;
 
-use crate::fixture::{Fixture, MACHINE};
+use crate::governor::fixture::{Fixture, MACHINE};
 
 const RULES: [(&str, &str); 7] = [
     ("heat", "when temperature > 80 pause until < 70"),

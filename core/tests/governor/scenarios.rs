@@ -11,7 +11,7 @@ use manyhands_core::worker::governor::reason::Reason;
 use manyhands_core::worker::governor::tally::{Exchanged, Use};
 use manyhands_core::worker::governor::{ControlCommand, Memory, Stop};
 
-use crate::fixture::{Fixture, GIBIBYTE, MONDAY, Reading, rule};
+use crate::governor::fixture::{Fixture, GIBIBYTE, MONDAY, Reading, rule};
 
 /// Gauge values are in thousandths of a MiB.
 const MEBIBYTE: i64 = 1_000;

@@ -9,8 +9,8 @@ use manyhands_core::internal::{CheckKind, ForecastCommand, ForecastReply};
 use manyhands_core::query::Subject;
 use manyhands_core::unit::UnitState;
 
-use crate::audits::trusted_hosts;
-use crate::grid::{Grid, confidence_policy, draft, quorum_of, submission, success};
+use crate::scenarios::audits::trusted_hosts;
+use crate::scenarios::grid::{Grid, confidence_policy, draft, quorum_of, submission, success};
 
 /// The address blocks of a rented server rack and of a home connection.
 const RACK: AddressBlock = AddressBlock::V4([203, 0, 113]);

@@ -12,9 +12,9 @@ use manyhands_core::internal::{RecallEffect, SetQuota, SetQuotaCommand};
 use manyhands_core::job::JobState;
 use manyhands_core::job::policy::Policy;
 
-use crate::dispute_fixture::DisputeFixture;
-use crate::grid::{Grid, SCIENTIST, confidence_policy, quorum_of, success};
-use crate::reopening::compute_all;
+use crate::scenarios::dispute_fixture::DisputeFixture;
+use crate::scenarios::grid::{Grid, SCIENTIST, confidence_policy, quorum_of, success};
+use crate::scenarios::reopening::compute_all;
 
 fn unchanged(job: JobId) -> Adjust {
     Adjust { job, by: SCIENTIST, is_held: None, priority: None, deadline_ms: None }

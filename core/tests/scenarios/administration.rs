@@ -13,7 +13,7 @@ use manyhands_core::internal::{AdminRole, AuditLogAnswer, AuditLogQuery};
 use manyhands_core::query::Subject;
 use manyhands_core::store::Store as _;
 
-use crate::grid::{Grid, SCIENTIST, draft, quorum_of, submission};
+use crate::scenarios::grid::{Grid, SCIENTIST, draft, quorum_of, submission};
 
 const OWNER: Key = Key([9; 32]);
 

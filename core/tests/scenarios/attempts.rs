@@ -9,7 +9,7 @@ use manyhands_core::base::time::Span;
 use manyhands_core::job::policy::Policy;
 use manyhands_core::unit::UnitState;
 
-use crate::grid::{Grid, checkpoint, quorum_of, success};
+use crate::scenarios::grid::{Grid, checkpoint, quorum_of, success};
 
 /// The host's next lease, once other parties have had their head start.
 pub(crate) fn next_attempt(grid: &mut Grid, host: HostId) -> LeaseGrant {

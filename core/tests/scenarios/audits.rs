@@ -8,7 +8,7 @@ use manyhands_core::base::time::Span;
 use manyhands_core::job::policy::Policy;
 use manyhands_core::trust::Plan;
 
-use crate::grid::{CONFIDENCE, Grid, confidence_policy, quorum_of, unmetered_settings};
+use crate::scenarios::grid::{CONFIDENCE, Grid, confidence_policy, quorum_of, unmetered_settings};
 
 /// Creates enough trusted hosts to bootstrap the grid, plus two.
 pub(crate) fn trusted_hosts(grid: &mut Grid) -> Vec<HostId> {

@@ -9,7 +9,7 @@ use manyhands_core::job::policy::Policy;
 use manyhands_core::job::requirement::Kind;
 use manyhands_core::unit::replica::Usage;
 
-use crate::grid::{Grid, draft, submission, success_with};
+use crate::scenarios::grid::{Grid, draft, submission, success_with};
 
 /// Three consecutive hours a day.
 const EVENINGS: AvailabilityForecast =

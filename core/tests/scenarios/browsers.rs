@@ -13,7 +13,7 @@ use manyhands_core::job::private::Salt;
 use manyhands_core::job::requirement::BROWSER_OS;
 use manyhands_core::unit::UnitState;
 
-use crate::grid::{Grid, confidence_policy, draft, host_error, quorum_of, submission};
+use crate::scenarios::grid::{Grid, confidence_policy, draft, host_error, quorum_of, submission};
 
 #[test]
 fn anonymous_tabs_have_one_vote_together() {

@@ -7,7 +7,7 @@ use manyhands_core::base::key::Key;
 use manyhands_core::base::time::Span;
 use manyhands_core::job::{Counts, JobState};
 
-use crate::grid::{Grid, quorum_of, success};
+use crate::scenarios::grid::{Grid, quorum_of, success};
 
 /// No new leases are granted, running replicas are aborted, and validated units are delivered.
 #[test]

@@ -10,7 +10,7 @@ use manyhands_core::host::Counters;
 use manyhands_core::job::policy::Policy;
 use manyhands_core::unit::replica::Verdict;
 
-use crate::grid::{Grid, checkpoint, quorum_of, success};
+use crate::scenarios::grid::{Grid, checkpoint, quorum_of, success};
 
 /// A host disappears and another volunteer resumes its replica. The two share one vote.
 #[test]

@@ -5,7 +5,7 @@ use manyhands_core::base::id::HostId;
 use manyhands_core::base::time::Span;
 use manyhands_core::host::HostState;
 
-use crate::grid::{Grid, quorum_of, unmetered_settings};
+use crate::scenarios::grid::{Grid, quorum_of, unmetered_settings};
 
 fn is_banned(grid: &Grid, host: HostId) -> bool {
     matches!(grid.host_row(host).state, HostState::Suspended { until: None, .. })

@@ -15,7 +15,7 @@ use manyhands_core::trust::Plan;
 use manyhands_core::unit::UnitState;
 use manyhands_core::unit::replica::{ReplicaState, Verdict};
 
-use crate::grid::{CONFIDENCE, Grid, confidence_policy, draft, submission, success};
+use crate::scenarios::grid::{CONFIDENCE, Grid, confidence_policy, draft, submission, success};
 
 fn plan() -> Plan {
     Plan::new(&CONFIDENCE)

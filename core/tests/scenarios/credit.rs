@@ -9,8 +9,8 @@ use manyhands_core::credit::{MICRO_CREDITS_PER_MS_MAX, MicroCredits, WORK_PER_MI
 use manyhands_core::query::{Answer, Query};
 use manyhands_core::unit::replica::Usage;
 
-use crate::grid::{Grid, quorum_of, success_with};
-use crate::reopening::credit;
+use crate::scenarios::grid::{Grid, quorum_of, success_with};
+use crate::scenarios::reopening::credit;
 
 const CREDIT: u64 = WORK_PER_MICRO_CREDIT;
 

@@ -8,7 +8,7 @@ use manyhands_core::base::key::Key;
 use manyhands_core::base::time::Span;
 use manyhands_core::query::{Answer, Query, Subject};
 
-use crate::grid::{Grid, SCIENTIST, draft, quorum_of, retry_command, submission};
+use crate::scenarios::grid::{Grid, SCIENTIST, draft, quorum_of, retry_command, submission};
 
 fn delete(grid: &mut Grid, job: JobId) -> Reply {
     grid.send(Command::Delete(Delete { job, by: SCIENTIST }))

@@ -15,7 +15,7 @@ use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::store::{Store as _, Write};
 use manyhands_core::trust::Plan;
 
-use crate::grid::{CONFIDENCE, Grid, confidence_policy, quorum_of};
+use crate::scenarios::grid::{CONFIDENCE, Grid, confidence_policy, quorum_of};
 
 /// Stores `count` clones of a host, as if they had joined and left.
 fn add_departed_hosts(grid: &mut Grid, template: HostId, count: u64) {

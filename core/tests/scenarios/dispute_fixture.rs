@@ -13,7 +13,7 @@ use manyhands_core::store::Store;
 use manyhands_core::unit::dispute::{Dispute, Ended};
 use manyhands_core::unit::replica::{CheckpointRef, Usage};
 
-use crate::grid::{Grid, confidence_policy, success_with};
+use crate::scenarios::grid::{Grid, confidence_policy, success_with};
 
 pub(crate) const STEPS: u64 = 1_000;
 

@@ -19,8 +19,10 @@ use manyhands_core::trust::statement::{Path, Proof};
 use manyhands_core::unit::UnitState;
 use manyhands_core::unit::replica::{Usage, Verdict};
 
-use crate::dispute_fixture::{DisputeFixture, STEPS, WRONG_FROM, replayed, step_success};
-use crate::grid::{CONFIDENCE, Grid, confidence_policy, host_error, success_with};
+use crate::scenarios::dispute_fixture::{
+    DisputeFixture, STEPS, WRONG_FROM, replayed, step_success,
+};
+use crate::scenarios::grid::{CONFIDENCE, Grid, confidence_policy, host_error, success_with};
 
 /// 1,000 steps take ten rounds, then two judges compute one step each. The unit is still audited.
 #[test]

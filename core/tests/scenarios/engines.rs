@@ -6,8 +6,8 @@ use manyhands_core::query::{Answer, BrokenEngine, Disputes, Query, Subject};
 use manyhands_core::store::{Store, Write};
 use manyhands_core::unit::dispute::{Dispute, Ended};
 
-use crate::dispute_fixture::DisputeFixture;
-use crate::grid::quorum_of;
+use crate::scenarios::dispute_fixture::DisputeFixture;
+use crate::scenarios::grid::quorum_of;
 
 /// Two volunteers' hosts share an engine, and are both refuted by hosts with a different one.
 #[test]

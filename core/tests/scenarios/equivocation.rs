@@ -9,7 +9,7 @@ use manyhands_core::base::key::Signature;
 use manyhands_core::query::{Answer, Query};
 use manyhands_core::trust::statement::{Equivocation, Path, Proof, equivocation};
 
-use crate::grid::{Grid, quorum_of, success};
+use crate::scenarios::grid::{Grid, quorum_of, success};
 
 /// Reports `text` with a signature, as the RPC layer would pass it to the engine.
 fn report(grid: &mut Grid, host: HostId, id: ReplicaId, text: &str) -> Reported {

@@ -17,9 +17,9 @@ use manyhands_core::query::{Answer, Query, Subject};
 use manyhands_core::store::Store as _;
 use manyhands_core::trust::bisect::Finding;
 
-use crate::audits::trusted_hosts;
-use crate::dispute_fixture::{DisputeFixture, WRONG_FROM, replayed};
-use crate::grid::{Grid, capabilities, confidence_policy, quorum_of, success};
+use crate::scenarios::audits::trusted_hosts;
+use crate::scenarios::dispute_fixture::{DisputeFixture, WRONG_FROM, replayed};
+use crate::scenarios::grid::{Grid, capabilities, confidence_policy, quorum_of, success};
 
 fn forget(grid: &mut Grid, host: HostId) -> Reply {
     let key = grid.host_row(host).key;

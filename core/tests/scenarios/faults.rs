@@ -9,7 +9,7 @@ use manyhands_core::job::policy::Policy;
 use manyhands_core::unit::replica::Verdict;
 use manyhands_core::unit::{FailReason, UnitState};
 
-use crate::grid::{Grid, host_error, quorum_of, success};
+use crate::scenarios::grid::{Grid, host_error, quorum_of, success};
 
 /// After the lease expires and a short backoff, another host gets the unit.
 #[test]

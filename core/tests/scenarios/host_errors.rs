@@ -9,8 +9,8 @@ use manyhands_core::job::policy::Policy;
 use manyhands_core::query::{Query, Subject};
 use manyhands_core::schedule::forecast::Wait;
 
-use crate::attempts::vote;
-use crate::grid::{Grid, host_error, quorum_of};
+use crate::scenarios::attempts::vote;
+use crate::scenarios::grid::{Grid, host_error, quorum_of};
 
 /// Fails up to `count` units, and returns the resulting backoff.
 fn fail(grid: &mut Grid, host: HostId, count: u16) -> Span {

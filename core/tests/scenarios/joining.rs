@@ -9,7 +9,7 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::Span;
 
-use crate::grid::{Grid, SCIENTIST, capabilities, draft, quorum_of, submission};
+use crate::scenarios::grid::{Grid, SCIENTIST, capabilities, draft, quorum_of, submission};
 
 /// Applies unless enrolment is open.
 #[test]

@@ -14,7 +14,7 @@ use manyhands_core::job::policy::Policy;
 use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::unit::replica::{ReplicaState, Usage, Verdict};
 
-use crate::grid::{Grid, checkpoint, quorum_of, success, success_with};
+use crate::scenarios::grid::{Grid, checkpoint, quorum_of, success, success_with};
 
 /// A grid with adaptive lease sizing, and single-slot hosts that return leases on request.
 fn metered_grid(hosts: usize) -> (Grid, Vec<HostId>) {

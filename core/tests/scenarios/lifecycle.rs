@@ -8,7 +8,7 @@ use manyhands_core::job::policy::Policy;
 use manyhands_core::job::{Counts, JobState};
 use manyhands_core::unit::UnitState;
 
-use crate::grid::{Grid, quorum_of, success};
+use crate::scenarios::grid::{Grid, quorum_of, success};
 
 /// Two volunteers compute a unit, agree, and the job ends with its output.
 #[test]

@@ -11,8 +11,8 @@ use manyhands_core::base::time::Span;
 use manyhands_core::host::volunteer::{CodeKind, LINK_LIFETIME};
 use manyhands_core::query::Subject;
 
-use crate::grid::{Grid, confidence_policy, quorum_of, unmetered_settings};
-use crate::pardon::suspend;
+use crate::scenarios::grid::{Grid, confidence_policy, quorum_of, unmetered_settings};
+use crate::scenarios::pardon::suspend;
 
 fn set_code(grid: &mut Grid, host: HostId, kind: CodeKind, code: Option<Digest>) -> Reply {
     let by = grid.host_row(host).key;

@@ -13,7 +13,7 @@ use manyhands_core::job::{Job, JobState};
 use manyhands_core::store::{Store, Write};
 use proptest::prelude::*;
 
-use crate::grid::{Grid, confidence_policy, draft, quorum_of, submission, success};
+use crate::scenarios::grid::{Grid, confidence_policy, draft, quorum_of, submission, success};
 
 /// A sweep over files and parameters.
 #[derive(Clone, Copy, Debug)]

@@ -12,8 +12,8 @@ use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::unit::replica::{ReplicaState, Usage, Verdict};
 use manyhands_core::unit::{FailReason, UnitState};
 
-use crate::attempts::{next_attempt, vote};
-use crate::grid::{Grid, SCIENTIST, app_error, capabilities, draft, quorum_of};
+use crate::scenarios::attempts::{next_attempt, vote};
+use crate::scenarios::grid::{Grid, SCIENTIST, app_error, capabilities, draft, quorum_of};
 
 /// The host reports that it reached `limit`, and then requests more work.
 fn reach_limit(grid: &mut Grid, host: HostId, limit: MachineLimit) {

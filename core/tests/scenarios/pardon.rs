@@ -11,7 +11,7 @@ use manyhands_core::host::{Decided, HostState};
 use manyhands_core::query::Subject;
 use manyhands_core::trust::Plan;
 
-use crate::grid::{CONFIDENCE, Grid, confidence_policy, quorum_of};
+use crate::scenarios::grid::{CONFIDENCE, Grid, confidence_policy, quorum_of};
 
 fn pardon(grid: &mut Grid, host: HostId, reason: &str) -> Reply {
     grid.send(Command::Pardon(Pardon { host, reason: reason.to_owned() }))

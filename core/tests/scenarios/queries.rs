@@ -7,7 +7,7 @@ use manyhands_core::internal::{ForecastCommand, ForecastReply, WaitForVolunteer}
 use manyhands_core::job::policy::Policy;
 use manyhands_core::query::{Answer, Query, Subject};
 
-use crate::grid::{Grid, host_error, quorum_of};
+use crate::scenarios::grid::{Grid, host_error, quorum_of};
 
 #[test]
 fn receipt_lists_only_hosts_with_valid_results() {

@@ -10,7 +10,7 @@ use manyhands_core::job::policy::Policy;
 use manyhands_core::unit::replica::Verdict;
 use manyhands_core::unit::{FailReason, UnitState};
 
-use crate::grid::{Grid, app_error, quorum_of, success};
+use crate::scenarios::grid::{Grid, app_error, quorum_of, success};
 
 #[test]
 fn host_never_gets_two_replicas_of_a_unit() {

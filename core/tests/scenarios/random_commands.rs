@@ -21,7 +21,7 @@ use manyhands_core::trust::{Confidence, Plan};
 use manyhands_core::unit::replica::{CheckpointRef, Usage};
 use proptest::prelude::*;
 
-use crate::grid::{
+use crate::scenarios::grid::{
     Grid, SCIENTIST, app_error, checkpoint, host_error, retry_command, success, success_with,
 };
 

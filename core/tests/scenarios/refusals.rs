@@ -11,7 +11,7 @@ use manyhands_core::job::policy::Policy;
 use manyhands_core::job::requirement::Kind;
 use manyhands_core::unit::replica::{Output, Usage};
 
-use crate::grid::{Grid, checkpoint, draft, host_error, quorum_of, submission, success};
+use crate::scenarios::grid::{Grid, checkpoint, draft, host_error, quorum_of, submission, success};
 
 #[test]
 fn unknown_and_foreign_leases_are_refused() {

@@ -11,7 +11,7 @@ use manyhands_core::query::{Answer, Query};
 use manyhands_core::unit::replica::Verdict;
 use manyhands_core::unit::{FailReason, UnitState};
 
-use crate::grid::{Grid, app_error, checkpoint, quorum_of, success};
+use crate::scenarios::grid::{Grid, app_error, checkpoint, quorum_of, success};
 
 /// Two colluders finish a job with wrong results. When one is caught in another job, the first job
 /// reopens and ends with the correct results.

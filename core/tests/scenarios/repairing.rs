@@ -7,8 +7,8 @@ use manyhands_core::job::JobState;
 use manyhands_core::store::{Store as _, Write};
 use manyhands_core::unit::replica::ReplicaState;
 
-use crate::attempts::vote;
-use crate::grid::{Grid, SCIENTIST, host_error, quorum_of};
+use crate::scenarios::attempts::vote;
+use crate::scenarios::grid::{Grid, SCIENTIST, host_error, quorum_of};
 
 /// A finished job with one unit, which both hosts voted on and which is queued for repair.
 fn job_with_lost_output() -> (Grid, UnitId, [HostId; 2]) {

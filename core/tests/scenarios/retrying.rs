@@ -10,7 +10,7 @@ use manyhands_core::job::policy::Policy;
 use manyhands_core::job::{Counts, JobState};
 use manyhands_core::unit::replica::Usage;
 
-use crate::grid::{Grid, app_error, host_error, quorum_of, retry_command, success_with};
+use crate::scenarios::grid::{Grid, app_error, host_error, quorum_of, retry_command, success_with};
 
 const WORK: Usage = Usage {
     cpu_ms: 0,

@@ -16,12 +16,12 @@ use manyhands_core::job::manifest::{Draft, Manifest, Values};
 use manyhands_core::job::reuse::ReuseMap;
 use manyhands_core::query::{Answer, Query};
 
-use crate::confidence::HostGroup;
-use crate::grid::{
+use crate::scenarios::confidence::HostGroup;
+use crate::scenarios::grid::{
     Grid, SCIENTIST, app_error, checkpoint, confidence_policy, draft, quorum_of, submission,
     success,
 };
-use crate::reopening::{canonical_output, catch, compute_all, credit};
+use crate::scenarios::reopening::{canonical_output, catch, compute_all, credit};
 
 /// Builds a command that extends a sweep over `1..=n` to `start..=end`.
 fn extension(grid: &Grid, source: JobId, start: i64, end: i64) -> (Box<Extend>, ReuseMap) {

@@ -22,7 +22,9 @@ use manyhands_core::schedule::forecast::Wait;
 use manyhands_core::store::{Store as _, Write};
 use manyhands_core::unit::replica::{Output, Usage};
 
-use crate::grid::{Grid, SCIENTIST, draft, quorum_of, submission, success, success_with};
+use crate::scenarios::grid::{
+    Grid, SCIENTIST, draft, quorum_of, submission, success, success_with,
+};
 
 const BOB: Key = Key([8; 32]);
 

@@ -16,7 +16,7 @@ use manyhands_core::trust::statement::Class;
 use manyhands_core::unit::UnitState;
 use manyhands_core::worker::self_assign::{Commitment, Salt};
 
-use crate::grid::{CONFIDENCE, Grid, confidence_policy, success};
+use crate::scenarios::grid::{CONFIDENCE, Grid, confidence_policy, success};
 
 const SALT: Salt = [9; 32];
 

@@ -25,7 +25,7 @@ use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 
 use self::study::{RUN, START, SUM, Study, axis, dependency_on, submit};
-use crate::grid::{Grid, SCIENTIST, app_error, confidence_policy, quorum_of, success};
+use crate::scenarios::grid::{Grid, SCIENTIST, app_error, confidence_policy, quorum_of, success};
 
 fn no_tampering(_: UnitId) -> Option<Outcome> {
     None

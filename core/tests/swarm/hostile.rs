@@ -10,13 +10,13 @@ use proptest::prelude::*;
 use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;
 
-use crate::checker::InvariantChecker;
-use crate::network::{Network, peer, set};
+use crate::swarm::checker::InvariantChecker;
+use crate::swarm::network::{Network, peer, set};
 
 const PIECES: u32 = 20;
 
 fn geometry() -> Geometry {
-    crate::network::geometry(PIECES)
+    crate::swarm::network::geometry(PIECES)
 }
 
 fn piece() -> impl Strategy<Value = u32> {

@@ -11,7 +11,7 @@ use manyhands_core::swarm::{
 use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;
 
-use crate::checker::InvariantChecker;
+use crate::swarm::checker::InvariantChecker;
 
 /// A message or part in transit.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;
 
-use crate::network::{Network, geometry, peer};
+use crate::swarm::network::{Network, geometry, peer};
 
 fn swarm(seed: u64, peers: usize, pieces: u32) -> Network {
     let mut network = Network::new(seed);

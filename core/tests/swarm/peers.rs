@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;
 
-use crate::network::{Network, geometry, peer, set};
+use crate::swarm::network::{Network, geometry, peer, set};
 
 /// A connected network in which each piece is held by at least one host.
 fn scattered_swarm(seed: u64, hosts: usize, pieces: u32) -> Network {

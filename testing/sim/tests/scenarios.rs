@@ -1,9 +1,6 @@
 //! Tests that the built-in scenarios finish, are deterministic and match their snapshots.
 //!
-//! To accept a changed report, run `INSTA_UPDATE=always cargo test -p manyhands-sim` and review the
-//! diff.
-
-#![expect(clippy::unwrap_used, reason = "a missing value should fail the test")]
+//! To accept a changed report, run `INSTA_UPDATE=always cargo quick snapshots` and review the diff.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,5 +1,4 @@
 //! Tests that simulated swarms meet the same time and bandwidth targets as real ones.
-#![expect(clippy::unwrap_used, reason = "a missing value should fail the test")]
 
 use manyhands_core::base::time::Span;
 use manyhands_sim::swarm::{Outcome, Plan, run};

@@ -1,7 +1,5 @@
 //! Tests the structure of the attack table, with too few units for meaningful metrics.
 
-#![expect(clippy::unwrap_used, reason = "a missing value should fail the test")]
-
 use manyhands_sim::zoo::{self, Selection, Size};
 
 /// The default size takes minutes to run.

@@ -1,8 +1,11 @@
 //! A test harness that reports a test as ignored if the machine lacks what it needs.
 
 use std::process::{Command, ExitCode};
+use std::sync::OnceLock;
 
 use libtest_mimic::{Arguments, Completion, Trial};
+
+use crate::campaign_size;
 
 /// A test. It returns `Err` with the missing prerequisite to be skipped, and panics on failure.
 pub type Test = fn() -> Result<(), String>;
@@ -21,11 +24,23 @@ macro_rules! trials {
 
 /// Runs the tests with the same options and output as `cargo test`.
 pub fn all(tests: &[(&str, Test)]) -> ExitCode {
-    let trial = |&(name, test): &(&str, Test)| {
-        let run = move || test().map_or_else(Completion::ignored_with, |()| Completion::Completed);
-        Trial::ignorable_test(name, move || Ok(run()))
-    };
-    libtest_mimic::run(&Arguments::from_args(), tests.iter().map(trial).collect()).exit_code()
+    run(tests.iter().map(|&(name, test)| new(name, test)).collect())
+}
+
+/// Like [`all`], for a list that is generated.
+pub fn run(trials: Vec<Trial>) -> ExitCode {
+    libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
+}
+
+/// Names a closure that behaves like a [`Test`].
+pub fn new(name: &str, test: impl FnOnce() -> Result<(), String> + Send + 'static) -> Trial {
+    let run = move || test().map_or_else(Completion::ignored_with, |()| Completion::Completed);
+    Trial::ignorable_test(name, move || Ok(run()))
+}
+
+/// Skips a long test unless `MANYHANDS_TEST_FULL` is set. A quick test of its kind must remain.
+pub fn needs_full_run() -> Result<(), String> {
+    campaign_size(Err("long: run .ci/full campaigns".to_owned()), Ok(()))
 }
 
 /// Returns the path of a file from `deploy/sources/pins.txt`. Tests download these files only if
@@ -41,6 +56,11 @@ pub fn pinned_source(name: &str) -> Result<String, String> {
 /// Installs the 64-bit sysroot for `manyhands`, or says why that is impossible here. It is built
 /// from source only if `MANYHANDS_SOURCES` allows downloads.
 pub fn needs_sysroot(manyhands: &str) -> Result<(), String> {
+    static RESULT: OnceLock<Result<(), String>> = OnceLock::new();
+    RESULT.get_or_init(|| install_sysroot(manyhands)).clone()
+}
+
+fn install_sysroot(manyhands: &str) -> Result<(), String> {
     let may_download = std::env::var_os("MANYHANDS_SOURCES").is_some();
     let mut install = Command::new(manyhands);
     install.args(["cc", "--install", "sysroot"]).args((!may_download).then_some("--from=none"));

@@ -6,7 +6,7 @@ use std::os::unix::net::UnixListener;
 
 use manyhands_test_support::idle::Process;
 
-use crate::escapee::{DENIED, Escapee, Outcome, UNSUPPORTED};
+use crate::isolation::escapee::{DENIED, Escapee, Outcome, UNSUPPORTED};
 
 #[test]
 fn files_outside_allowed_folders_are_denied() {

@@ -6,7 +6,7 @@ use manyhands_test_support::slots::{host_error, outputs};
 use manyhands_worker::sandbox::{Content, GuestEnvironment, HostErrorKind, Outcome};
 use manyhands_worker::slots::{CompileLimits, RunSpec};
 
-use crate::fixture::{Fixture, WALK, run};
+use crate::slots::fixture::{Fixture, WALK, run};
 
 const AMPLE_LIMITS: CompileLimits = CompileLimits { memory_bytes: 1 << 30, threads: 2 };
 

@@ -10,7 +10,7 @@ use manyhands_worker::slots::{
     FRAME_BYTES_MAX, InputFile, RunSpec, Slot, SlotCommand, SlotError, SlotEvent,
 };
 
-use crate::fixture::{
+use crate::slots::fixture::{
     COUNT, ENDLESS_STEPS, Fixture, LOOP, SHORT_INTERVAL, TOUR_C, WALK, finish, next_checkpoint,
     process_state, run, start, wait_for_start,
 };

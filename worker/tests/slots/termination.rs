@@ -18,7 +18,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use prost::Message;
 
-use crate::fixture::{
+use crate::slots::fixture::{
     COUNT, Fixture, LOOP, SHORT_INTERVAL, WALK, finish, next_checkpoint, process_state, run, start,
 };
 

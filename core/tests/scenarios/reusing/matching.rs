@@ -10,7 +10,7 @@ use manyhands_core::job::manifest::{
 use manyhands_core::job::reuse::{self, Mismatch, ReuseMap};
 use proptest::prelude::*;
 
-use crate::grid::{confidence_policy, draft, quorum_of};
+use crate::scenarios::grid::{confidence_policy, draft, quorum_of};
 
 fn sweep<const N: usize>(axes: [(&str, Values); N]) -> Draft {
     let axes = axes.map(|(name, values)| Axis { name: name.to_owned(), values }).into();

@@ -16,7 +16,7 @@ use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::query;
 use manyhands_core::store::Store as _;
 
-use crate::grid::{Grid, SCIENTIST, capabilities, draft, quorum_of, success};
+use crate::scenarios::grid::{Grid, SCIENTIST, capabilities, draft, quorum_of, success};
 
 pub(super) const START: JobId = JobId(1);
 pub(super) const RUN: JobId = JobId(2);

@@ -4,7 +4,7 @@ use manyhands_prepare::{PROFILES, Refusal, prepare};
 use wasm_smith::Config;
 use wasmparser::{Operator, Parser, Payload};
 
-use crate::generated::{self, prepare_twice};
+use crate::prepare::generated::{self, prepare_twice};
 
 /// Clang's output for a program with C++ exceptions and `longjmp`, in each encoding.
 const STANDARD: &[u8] = include_bytes!("../../../guests/throws.wasm");

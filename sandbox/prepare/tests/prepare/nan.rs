@@ -2,7 +2,7 @@
 
 use manyhands_prepare::{Refusal, prepare};
 
-use crate::generated::{self, prepare_twice};
+use crate::prepare::generated::{self, prepare_twice};
 
 fn module(function: &str) -> Vec<u8> {
     let wat = format!(

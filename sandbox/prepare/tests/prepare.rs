@@ -1,7 +1,5 @@
 //! Integration tests of module preparation.
 
-#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
-
 mod exceptions;
 mod generated;
 mod nan;

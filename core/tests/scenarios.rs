@@ -1,6 +1,5 @@
 //! Scenario tests of the engine: each sends commands and checks replies, effects and queries. The
 //! store's invariants are checked after every command.
-#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
 mod address_blocks;
 mod adjusting;

@@ -10,23 +10,38 @@
 //!   `// log -m32: TEXT` applies to one ABI;
 //! - `// only: -m64`, if the program is for one ABI;
 //! - `// fails`, if a `loud` program must end with an error.
-#![expect(clippy::unwrap_used, reason = "test helpers may panic")]
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode, Output, Stdio};
+use std::process::{Command, Output, Stdio};
 
-use libtest_mimic::{Arguments, Completion, Trial};
-use manyhands::cc::tools::{Surroundings, Tools};
-use manyhands_test_support::trial::{needs_libcxx, needs_sysroot};
+use libtest_mimic::Trial;
+use manyhands::cc::tools::{SearchPaths, Tools};
+use manyhands_test_support::trial::{self, needs_full_run, needs_libcxx, needs_sysroot};
 
 const MANYHANDS: &str = env!("CARGO_BIN_EXE_manyhands");
+
+/// The programs that every run also builds with `-m32`, one for each part of its libraries. The
+/// others need `MANYHANDS_TEST_FULL` for that, unless they have no 64-bit build.
+const QUICK_WITH_M32: [&str; 10] = [
+    "loud/system_calls.c",
+    "loud/threads_deadlock.c",
+    "native/cxx_exceptions.cc",
+    "native/cxx_futures.cc",
+    "native/files.c",
+    "native/floating_point.c",
+    "native/openmp.c",
+    "native/printf.c",
+    "native/signals.c",
+    "native/threads.c",
+];
 
 /// A test, which returns an error if this machine lacks a tool that it needs.
 type Test = fn(&Program) -> Result<(), String>;
 
-fn main() -> ExitCode {
+pub(crate) fn trials() -> Vec<Trial> {
     let tests = Path::new(env!("CARGO_MANIFEST_DIR")).join("../toolchain/libc/tests");
+    assert!(QUICK_WITH_M32.iter().all(|name| tests.join(name).is_file()));
     let mut trials = Vec::new();
     for (kind, test) in [("native", matches_native as Test), ("loud", reports_its_limit)] {
         for entry in fs::read_dir(tests.join(kind)).unwrap() {
@@ -38,15 +53,12 @@ fn main() -> ExitCode {
                     continue;
                 }
                 let name = format!("{kind}::{}{abi}", path.file_name().unwrap().display());
-                trials.push(Trial::ignorable_test(name, move || {
-                    let result = program.needs_libraries().and_then(|()| test(&program));
-                    Ok(result.map_or_else(Completion::ignored_with, |()| Completion::Completed))
-                }));
+                trials.push(trial::new(&name, move || program.run(test)));
             }
         }
     }
     trials.sort_by(|one, other| one.name().cmp(other.name()));
-    libtest_mimic::run(&Arguments::from_args(), trials).exit_code()
+    trials
 }
 
 fn matches_native(program: &Program) -> Result<(), String> {
@@ -90,8 +102,22 @@ struct Program {
 }
 
 impl Program {
+    fn run(&self, test: Test) -> Result<(), String> {
+        if !self.is_quick() {
+            needs_full_run()?;
+        }
+        self.needs_libraries()?;
+        test(self)
+    }
+
+    fn is_quick(&self) -> bool {
+        self.abi == "-m64"
+            || self.settings("only:").next().is_some()
+            || QUICK_WITH_M32.iter().any(|name| self.path.ends_with(name))
+    }
+
     fn needs_libraries(&self) -> Result<(), String> {
-        Tools::find(&Surroundings::detect()).map_err(|missing| missing.to_string())?;
+        Tools::find(&SearchPaths::detect()).map_err(|missing| missing.to_string())?;
         if self.abi == "-m64" {
             return needs_sysroot(MANYHANDS);
         }

@@ -1,8 +1,6 @@
 //! Runs a complete worker, with real slot processes, against a scripted coordinator that either
 //! follows or violates the protocol.
 
-#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
-
 mod coordinator;
 mod governed;
 mod harness;

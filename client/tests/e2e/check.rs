@@ -1,7 +1,5 @@
 //! `manyhands check`: the comparison with a native build, and the diagnostics. Modules are written
 //! in WAT and shell scripts stand in for native programs, so that no test needs a compiler.
-#![cfg(unix)]
-#![expect(clippy::unwrap_used, reason = "test helpers may panic")]
 
 use std::fs;
 use std::io::Read as _;

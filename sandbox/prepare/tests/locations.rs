@@ -1,7 +1,5 @@
 //! Tests that each validation error ([`Refusal`]) reports the right location in the module.
 
-#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
-
 mod oversized;
 
 use std::collections::BTreeSet;

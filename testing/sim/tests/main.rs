@@ -1,0 +1,6 @@
+//! The simulator's integration tests.
+#![expect(clippy::unwrap_used, reason = "a panic fails the test")]
+
+mod scenarios;
+mod swarm;
+mod zoo;
