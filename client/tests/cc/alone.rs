@@ -9,6 +9,7 @@ use std::thread;
 
 use manyhands::cc::tools::{Surroundings, Tools};
 use manyhands_test_support::campaign_size;
+use manyhands_test_support::trial::needs_full_run;
 
 use crate::Folder;
 
@@ -20,6 +21,7 @@ pub(crate) fn every_library_function_works_alone() -> Result<(), String> {
 }
 
 pub(crate) fn every_library_function_works_alone_with_m32() -> Result<(), String> {
+    needs_full_run()?;
     run_all("-m32")
 }
 

@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::Path;
 
+use manyhands_test_support::campaign_size;
 use manyhands_test_support::grid::{Grid, example};
 
 use crate::Folder;
@@ -34,7 +35,11 @@ pub(crate) fn imported_application_survives_a_restart() -> Result<(), String> {
         $M import boinc percolation_in percolation_out inputs --module percolation";
     let copy = format!("cp -R '{}'/. .\n{script}", example("boinc").display());
     folder.expect(&copy, 0, "<target_nresults> is not mapped");
+    // Only one unit has to be long enough to be interrupted, and only on the grid.
+    let shorten = format!("sed -i 's/<trials>10000/<trials>{}/'", campaign_size(100, 10_000));
+    folder.expect(&format!("cp -R inputs original && {shorten} inputs/*"), 0, "");
     folder.expect("$M check job.toml --native native", 0, "the native results are identical");
+    folder.expect("set -- original/*; cp $1 inputs", 0, "");
     let native = "for it in inputs/*; do cp $it in && ./native && cat out; done";
     let (_, expected) = folder.shell(native);
 

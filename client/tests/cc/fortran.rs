@@ -5,7 +5,7 @@ use std::fs;
 use manyhands::cc::tools::SearchPaths;
 use manyhands_test_support::grid::{Grid, example};
 use manyhands_test_support::trial::Test;
-use manyhands_test_support::trials;
+use manyhands_test_support::{campaign_size, trials};
 
 use crate::Folder;
 
@@ -194,7 +194,7 @@ fn fortran_program_shares_common_blocks() -> Result<(), String> {
       end
 ",
     );
-    for compiler in ["f77", "f77 --f2c"] {
+    for compiler in campaign_size(&["f77"][..], &["f77", "f77 --f2c"]) {
         folder.manyhands(&format!("{compiler} -std=legacy -D VALUE=42 -c fill.F"));
         folder.manyhands(&format!("{compiler} -Wl,--fatal-warnings main.f fill.o -o program"));
         folder.manyhands(&format!("{compiler} -shared fill.o -o libfill.so"));

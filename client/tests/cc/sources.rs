@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use manyhands_test_support::grid::{Grid, example};
-use manyhands_test_support::trial::pinned_source;
+use manyhands_test_support::trial::{needs_full_run, pinned_source};
 
 use crate::Folder;
 
 pub(crate) fn libcxx_is_needed_only_by_programs_that_use_it() -> Result<(), String> {
+    needs_full_run()?;
     let folder = Folder::new()?;
     let wheel = pinned_source("libcxx")?;
     folder.share_sysroot();

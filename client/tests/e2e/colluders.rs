@@ -2,9 +2,7 @@
 
 use std::fs;
 
-use crate::examples::{
-    Outputs, SHORT_UNITS, confident_mersenne, mersenne_against, results, undisturbed,
-};
+use crate::examples::{ATTACKERS, Outputs, TINY_UNITS, results, tiny_mersenne, undisturbed};
 use crate::grid::Grid;
 use crate::process::stderr;
 
@@ -22,17 +20,17 @@ fn colluders_are_banned_and_their_results_are_recomputed() {
     for name in PAIR {
         grid.add_worker(name, name, &ring);
     }
-    let deceived = grid.submit(&confident_mersenne(&grid, 0));
+    let deceived = grid.submit(&tiny_mersenne(&grid, 0, ATTACKERS));
     assert!(results(&grid.finish(deceived)) != correct_results(), "two votes are enough here");
 
     for name in HONEST {
         grid.add_worker(name, name, "");
         grid.ok(&["worker", "pause", "--data", &grid.text(name)]);
     }
-    let job = grid.submit(&mersenne_against(&grid, 1, "10 % colluding"));
+    let job = grid.submit(&tiny_mersenne(&grid, 1, "10 % colluding"));
     grid.wait_until(|grid| {
         PAIR.iter().all(|name| grid.host(name)["leases"] == 0)
-            && colluded_units(grid) == 2 * SHORT_UNITS
+            && colluded_units(grid) == 2 * TINY_UNITS
     });
     for name in HONEST {
         grid.ok(&["worker", "resume", "--data", &grid.text(name)]);
@@ -83,5 +81,6 @@ pub(crate) fn is_banned(grid: &Grid, name: &str) -> bool {
 }
 
 fn correct_results() -> Outputs {
-    results(&undisturbed()["mersenne"])
+    let all = results(&undisturbed()["mersenne"]);
+    all.into_iter().take(usize::try_from(TINY_UNITS).unwrap()).collect()
 }

@@ -4,6 +4,8 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use manyhands_test_support::campaign_size;
+
 use crate::grid::{Grid, JobNumber, files};
 use crate::process::{Process, stderr};
 
@@ -30,15 +32,20 @@ fn is_intact(grid: &Grid, job: JobNumber) -> bool {
 fn lost_results_are_recomputed_and_the_first_receipt_still_verifies() {
     let mut grid = Grid::start_with("blobs.sweep = '1 s'");
     grid.add_worker("ada", "ada", "");
-    let job = grid.submit(&grid.dice(1_000, ""));
+    let units = campaign_size(100, 1_000);
+    let job = grid.submit(&grid.dice(units, ""));
     let results = grid.finish(job);
     fs::write(grid.path("receipt.json"), grid.ok(&["receipt", "1", "--json"])).unwrap();
     clear_cache(&mut grid, "ada");
-    let lost: Vec<_> = (0..10).map(|n| grid.blob(&results[&format!("{n}07-stdout")])).collect();
+    let outputs = results.iter().filter(|(name, _)| name.ends_with("-stdout"));
+    let every_tenth = outputs.skip(7).step_by(units as usize / 10);
+    let lost: Vec<_> = every_tenth.map(|(_, bytes)| grid.blob(bytes)).collect();
     lost.iter().for_each(|blob| fs::remove_file(blob).unwrap());
 
     grid.wait_until(|grid| grid.ok(&["why", "job", "1"]).contains("and 9 more"));
-    assert!(grid.ok(&["why", "unit", "1/507"]).contains("an output of unit 507"));
+    let unit = units / 2 + 7;
+    let why = grid.ok(&["why", "unit", &format!("1/{unit}")]);
+    assert!(why.contains(&format!("an output of unit {unit}")), "{why}");
     grid.crash_coordinator();
     grid.restart_worker("ada");
     grid.wait_until(|grid| lost.iter().all(|blob| blob.exists()) && is_intact(grid, job));
@@ -46,7 +53,7 @@ fn lost_results_are_recomputed_and_the_first_receipt_still_verifies() {
     assert!(grid.fetch(job) == results);
     grid.ok(&["verify", &grid.text("receipt.json"), "--outputs", &grid.text("results-1")]);
     grid.wait_until(|grid| grid.job(job)["replicas_leased"] == 0);
-    assert_eq!(leased(&grid, job), 1_010);
+    assert_eq!(leased(&grid, job), u64::from(units) + 10);
     grid.paid(job);
 }
 

@@ -36,17 +36,22 @@ pub(crate) fn short_mersenne(grid: &Grid) -> PathBuf {
 }
 
 /// The default attacker model for jobs with a confidence.
-const ATTACKERS: &str = "10 % lying, 2 % colluding";
+pub(crate) const ATTACKERS: &str = "10 % lying, 2 % colluding";
 
 /// Like [`short_mersenne`], with a confidence instead of a quorum.
 pub(crate) fn confident_mersenne(grid: &Grid, number: usize) -> PathBuf {
-    mersenne_against(grid, number, ATTACKERS)
-}
-
-/// Like [`short_mersenne`], with a confidence against `attackers`.
-pub(crate) fn mersenne_against(grid: &Grid, number: usize, attackers: &str) -> PathBuf {
     let text = mersenne();
     let (head, _) = text.split_once(" 2003,").unwrap();
+    write_with_confidence(grid, &format!("{head}]"), number, ATTACKERS)
+}
+
+/// Units of [`tiny_mersenne`].
+pub(crate) const TINY_UNITS: u64 = 101;
+
+/// The first units of [`short_mersenne`], with a confidence against `attackers`.
+pub(crate) fn tiny_mersenne(grid: &Grid, number: usize, attackers: &str) -> PathBuf {
+    let text = mersenne();
+    let (head, _) = text.split_once(" 557,").unwrap();
     write_with_confidence(grid, &format!("{head}]"), number, attackers)
 }
 

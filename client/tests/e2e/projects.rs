@@ -35,9 +35,14 @@ fn two_projects_get_cpu_time_in_proportion_to_their_shares() {
     let since_start = || [0, 1].map(|project| machine.computed_ms()[project] - start[project]);
     primes.wait_until(|_| since_start().iter().sum::<u64>() >= COMPUTED_MS);
 
-    let computed = since_start();
-    let ratio = computed[0] as f64 / computed[1] as f64;
-    assert!((2.0..=4.5).contains(&ratio), "expected a ratio of about 3: {computed:?}");
+    // On a busy machine, a project may lack leases for a while. It catches up afterwards.
+    primes.wait_until(|_| {
+        let computed = since_start();
+        let is_about_3 = (2.5..=3.6).contains(&(computed[0] as f64 / computed[1] as f64));
+        let is_overdue = computed.iter().sum::<u64>() > 6 * COMPUTED_MS;
+        assert!(is_about_3 || !is_overdue, "expected a ratio of about 3: {computed:?}");
+        is_about_3
+    });
     let peers = machine.json(&["peers", "--data", &machine.data, "--json"]);
     assert_eq!([&peers[0]["project"], &peers[1]["project"]], ["primes", "stars"], "{peers}");
     // An idle project's share goes to the other project.

@@ -6,10 +6,11 @@ use std::net::TcpStream;
 use std::process::Command;
 use std::sync::Arc;
 
+use manyhands_test_support::campaign_size;
 use ureq::Agent;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 
-use crate::grid::{Grid, JobNumber};
+use crate::grid::{Grid, JobNumber, dice_module};
 use crate::http::free_address;
 use crate::process::Process;
 
@@ -85,10 +86,11 @@ fn start() -> Result<(Grid, Process, Visitor), String> {
 pub(crate) fn nginx_passes_on_damage_and_broken_downloads() -> Result<(), String> {
     let (mut grid, _nginx, visitor) = start()?;
     // 40 MB of results are more than sockets can buffer.
-    let job_file = fs::read(grid.dice(2_000, "")).unwrap();
+    let units: u32 = campaign_size(100, 2_000);
+    let job_file = fs::read(grid.dice(units, "")).unwrap();
     let response = visitor.upload(&[
         ("dice.toml", job_file),
-        ("dice.wasm", fs::read(grid.path("dice.wasm")).unwrap()),
+        ("dice.wasm", dice_module(40_000_000 / units)),
         ("log 12:30.txt", vec![b'x'; 2 << 20]),
     ]);
     assert!(response.contains("Files skipped") && response.contains("log 12:30.txt"), "{response}");
@@ -96,7 +98,8 @@ pub(crate) fn nginx_passes_on_damage_and_broken_downloads() -> Result<(), String
     let results = grid.finish(JobNumber(1));
     grid.stop_worker("ada");
 
-    fs::write(grid.blob(&results["0007-stdout"]), "damaged").unwrap();
+    let damaged = campaign_size("07-stdout", "0007-stdout");
+    fs::write(grid.blob(&results[damaged]), "damaged").unwrap();
     let mut archive = Vec::new();
     visitor.get("/jobs/1/results.zip").into_body().into_reader().read_to_end(&mut archive).unwrap();
     let archive = rawzip::ZipArchive::from_slice(&archive).unwrap();
@@ -105,11 +108,11 @@ pub(crate) fn nginx_passes_on_damage_and_broken_downloads() -> Result<(), String
         let data = archive.get_entry(entry.wayfinder()).unwrap().data();
         match str::from_utf8(entry.file_path().as_bytes()).unwrap() {
             "MISSING.txt" => missing = data.to_vec(),
-            name => intact += usize::from(results[name] == data),
+            name => intact += u32::from(results[name] == data),
         }
     }
-    assert!(missing.ends_with(b"\n\n0007-stdout\n"));
-    assert_eq!(intact, 1_999);
+    assert!(missing.ends_with(format!("\n\n{damaged}\n").as_bytes()));
+    assert_eq!(intact, units - 1);
     grid.wait_until(|grid| grid.ok(&["why", "job", "1"]).contains("damaged"));
 
     let download = visitor.get("/jobs/1/results.zip");

@@ -380,6 +380,15 @@ impl Grid {
     }
 }
 
+/// Like [`DICE`], with up to 400,000 random bytes.
+pub fn dice_module(random_bytes: u32) -> Vec<u8> {
+    let text = DICE
+        .replace("const 20008", &format!("const {}", random_bytes + 8))
+        .replace("const 20000", &format!("const {random_bytes}"))
+        .replace(r#""memory") 1"#, r#""memory") 7"#);
+    wat::parse_str(text).expect("a program")
+}
+
 /// A job file of the repository's examples.
 pub fn example(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../examples").join(name)
