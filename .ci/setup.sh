@@ -21,9 +21,6 @@ CARGO_TARGET_DIR=$(cache_entry target "$(rustc -vV)" "$(cc --version)")
 export CARGO_TARGET_DIR CARGO_INCREMENTAL=0 CARGO_PROFILE_DEV_DEBUG=none
 # Clippy checks our code while it is compiled for the tests, which saves a second compilation.
 export RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-Dwarnings__CLIPPY_HACKERY__
-# Many tests wait for other processes or for timers.
-RUST_TEST_THREADS=$(($(nproc) + 1))
-export RUST_TEST_THREADS
 
 python_packages=(astropy attrs hypothesis ipykernel joblib kubernetes-validate lmfit matplotlib
     mpmath mypy nbclient networkx numba numpy pandas pandas-stubs pytest pytest-timeout

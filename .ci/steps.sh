@@ -4,7 +4,8 @@
 #
 #   step NAME COMMAND...         runs it now
 #   background NAME COMMAND...   starts it at the lowest priority; nothing in it may have a timeout
-#   join                         waits for the background steps, and prints their output
+#   alongside NAME COMMAND...    starts it at the normal priority
+#   join                         waits for the started steps, and prints their output
 
 steps_folder=$(mktemp -d)
 step_groups=() background_groups=()
@@ -54,12 +55,13 @@ at_idle_priority() {
     "$@"
 }
 
-background() {
-    local group name=$1 step_log=$steps_folder/${#background_groups[@]}.log
-    shift
-    start_step "$name, in the background" at_idle_priority "$@"
+alongside() {
+    local group step_log=$steps_folder/${#background_groups[@]}.log
+    start_step "$@"
     background_groups+=("$group")
 }
+
+background() { alongside "$1, in the background" at_idle_priority "${@:2}"; }
 
 join() {
     local index status

@@ -57,6 +57,8 @@ shared_buffers = 512MB
 max_wal_size = 4GB
 max_connections = 200
 CONF
+# The tests crash processes and not the machine, so only benchmarks need to wait for the disk.
+[[ $* != '' && $* != --short ]] || echo 'fsync = off' >> "$work/pg/data/postgresql.conf"
 cat > "$work/pg_ctl" <<SH
 #!/bin/sh
 cd / && exec ${as_owner[*]} "$bin/pg_ctl" -D "$work/pg/data" -l "$work/pg/log" --wait -t 300 "\$@"
