@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # Ties the committed WebAssembly binaries to their sources, by digest.
 #
-#   .ci/built.sh check                   fails if a binary is older than its inputs, or was edited
+#   .ci/built.sh check                   fails if a binary was edited, or a guest program is older
+#                                        than its inputs
+#   .ci/built.sh release                 also fails if the browser runtime is older than its inputs
 #   .ci/built.sh record browser|tasks    for the build scripts, after a build
 #
 # `.ci/full rebuild` builds the binaries again and compares their bytes.
@@ -10,7 +12,7 @@ shopt -s inherit_errexit
 cd -P "$(dirname "$0")/.."
 
 declare -A stamps=([browser]=worker/browser/runtime.sha256 [tasks]=tasks/wasm/SHA256SUMS)
-declare -A builders=([browser]=worker/browser/build.sh [tasks]='tasks/build.sh --update')
+declare -A builders=([browser]=worker/browser/build.sh [tasks]=tasks/build.sh)
 
 # Prints the digests of the files at these paths, without documents and tests.
 digests() {
@@ -33,35 +35,56 @@ browser_inputs() {
     digests "${paths[@]}"
 }
 
-stamp() {
-    local inputs outputs
+inputs() {
     case $1 in
-    browser)
-        inputs=$(browser_inputs)
-        outputs=$(sha256sum worker/browser/web/{runtime.wasm.gz,licences.txt})
-        ;;
-    tasks)
-        inputs=$(digests tasks | grep -vE '  tasks/wasm/')
-        outputs=$(digests tasks/wasm)
-        ;;
+    browser) browser_inputs ;;
+    tasks) digests tasks | grep -vE '  tasks/wasm/' ;;
     esac
-    printf '%s  inputs\n%s\n' "$(sha256sum <<<"$inputs" | cut -d ' ' -f 1)" "$outputs"
+}
+
+outputs() {
+    case $1 in
+    browser) sha256sum worker/browser/web/{runtime.wasm.gz,licences.txt} ;;
+    tasks) digests tasks/wasm ;;
+    esac
+}
+
+# A stamp has this line, and then the digests of the outputs.
+inputs_line() {
+    local text
+    text=$(inputs "$1")
+    echo "$(sha256sum <<<"$text" | cut -d ' ' -f 1)  inputs"
+}
+
+status=0
+fail() {
+    echo "the binaries in ${stamps[$1]} $2: run ${builders[$1]} --update" >&2
+    status=1
+}
+
+check_outputs() {
+    local text
+    text=$(outputs "$1")
+    diff <(tail -n +2 "${stamps[$1]}") - <<<"$text" || fail "$1" "were edited"
+}
+
+check_inputs() {
+    local line
+    line=$(inputs_line "$1")
+    [ "$line" = "$(head -n 1 "${stamps[$1]}")" ] || fail "$1" "are older than their sources"
 }
 
 case ${1:-} in
 record)
-    text=$(stamp "$2")
+    text=$(inputs_line "$2"; outputs "$2")
     echo "$text" >"${stamps[$2]}"
     ;;
-check)
-    status=0
-    for name in "${!stamps[@]}"; do
-        text=$(stamp "$name")
-        diff "${stamps[$name]}" - <<<"$text" && continue
-        echo "the binaries in ${stamps[$name]} are out of date: run ${builders[$name]}" >&2
-        status=1
-    done
+check | release)
+    check_outputs tasks
+    check_inputs tasks
+    check_outputs browser
+    [ "$1" = check ] || check_inputs browser
     exit "$status"
     ;;
-*) echo "usage: $0 check | record browser|tasks" >&2 && exit 2 ;;
+*) echo "usage: $0 check | release | record browser|tasks" >&2 && exit 2 ;;
 esac

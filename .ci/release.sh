@@ -13,6 +13,7 @@ if [ "$tag" != "v${version##*@}" ]; then
     echo "$0: the tag is $tag, and the version in Cargo.toml is ${version##*@}" >&2
     exit 2
 fi
+.ci/built.sh release
 
 apt-get update -qq
 apt-get install -y -qq --no-install-recommends binutils help2man rpm xz-utils zstd minisign \

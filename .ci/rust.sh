@@ -12,7 +12,12 @@ use_cross_rust() {
         mapfile -t targets < <(printf 'rust-std-%s\n' "$@" "$(rustc -vV | sed -n 's/^host: //p')" \
             wasm32-unknown-unknown x86_64-pc-windows-msvc aarch64-apple-darwin | sort -u)
         # Without dependencies: the system's C compiler links the build scripts.
-        prefix=$(conda_environment rust --no-deps "rust=$version" "${targets[@]/%/=$version}")
+        # The lock is for CI's background steps, which may all find it missing.
+        mkdir -p "$MANYHANDS_CI_CACHE"
+        prefix=$({
+            flock 8
+            conda_environment rust --no-deps "rust=$version" "${targets[@]/%/=$version}"
+        } 8>"$MANYHANDS_CI_CACHE/rust.lock")
         PATH=$prefix/bin:$PATH
     fi
     for target; do

@@ -1,15 +1,16 @@
 #!/usr/bin/env bash
 # Type-checks and lints the code for other systems. Nothing is linked or run.
 #
-#   deploy/check-systems.sh [TARGET...]        default: Windows, macOS and the browser
+#   deploy/check-systems.sh [TARGET...]        default: Windows and macOS
 #
+# worker/browser/build.sh lints the browser runtime while it builds it.
 # Needs micromamba, or `rustup target add TARGET`.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . .ci/cache.sh
 . .ci/rust.sh
 
-[ $# -gt 0 ] || set -- x86_64-pc-windows-msvc aarch64-apple-darwin wasm32-unknown-unknown
+[ $# -gt 0 ] || set -- x86_64-pc-windows-msvc aarch64-apple-darwin
 use_cross_rust "$@"
 folder=${CARGO_TARGET_DIR:-$PWD/target}/systems
 

@@ -15,6 +15,8 @@
 #   --extension FILE the Python extension module that goes with --binary
 #   --runtimes DIR   take the runtime wheels from this folder instead of building them
 #   --no-runtimes    leave the runtime wheels out
+#   --trial          for packages that will not be published: build even if the committed browser
+#                    runtime is older than its sources
 #
 # Building needs `pip install cargo-zigbuild ziglang`, so that the binary runs on glibc 2.17 (2012).
 # Packaging needs Debian's binutils, help2man, rpm, xz-utils and zstd, and minisign for signing. A
@@ -26,7 +28,8 @@ set -euo pipefail
 shopt -s inherit_errexit
 
 GLIBC=2.17
-key='' out='' revision=1 binary='' extension='' runtimes='' has_runtimes=yes processors=()
+key='' out='' revision=1 binary='' extension='' runtimes='' has_runtimes=yes is_trial=''
+processors=()
 while [ $# -gt 0 ]; do
     case $1 in
     --key) key=$(realpath -e -- "$2"); shift 2 ;;
@@ -37,6 +40,7 @@ while [ $# -gt 0 ]; do
     --extension) extension=$(realpath -e -- "$2"); shift 2 ;;
     --runtimes) runtimes=$(realpath -e -- "$2"); shift 2 ;;
     --no-runtimes) has_runtimes=''; shift ;;
+    --trial) is_trial=yes; shift ;;
     x86_64 | aarch64 | windows) processors+=("$1"); shift ;;
     *) echo "$0: unknown argument: $1" >&2; exit 2 ;;
     esac
@@ -52,6 +56,8 @@ if [ -n "$extension" ] && [ -z "$binary" ]; then
     echo "$0: --extension needs --binary" >&2
     exit 2
 fi
+# The program embeds the committed binaries.
+[ -n "$binary$is_trial" ] || .ci/built.sh release
 
 missing=()
 needed=(zstd python3 ${key:+minisign})

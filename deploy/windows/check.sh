@@ -53,7 +53,8 @@ if [ -z "$packages" ]; then
         -addext extendedKeyUsage=codeSigning \
         -keyout "$work/key.pem" -out "$work/certificate.pem" 2>/dev/null
     SIGN_CERTIFICATE=$work/certificate.pem SIGN_KEY=$work/key.pem SIGN_MODULE='' SIGN_TIMESTAMP='' \
-        deploy/release.sh --out "$packages" --no-runtimes --sign deploy/windows/sign.sh windows
+        deploy/release.sh --trial --out "$packages" --no-runtimes --sign deploy/windows/sign.sh \
+        windows
     unzip -qj "$packages"/*.zip '*.exe' -d "$work/signed"
     for file in "$packages"/*.{exe,msi} "$work"/signed/*; do
         osslsigncode verify -CAfile "$work/certificate.pem" -in "$file" >/dev/null

@@ -18,28 +18,35 @@ export function launch(name, overrides = {}) {
   return puppeteer.launch({ executablePath, protocolTimeout: 1_800_000, ...options, ...overrides });
 }
 
-/** Returns `{ name, native, nativeMs, topic, text, isEqual, ms }` for each case in `folder`. */
-export async function runCases(browserName, folder) {
+/** Returns `{ name, native, nativeMs, topic, text, isEqual, ms }` for each case in `folders`. */
+export async function runCases(browserName, runtime, folders, signal = undefined) {
   const server = createServer(({ url }, response) => {
-    const path = url !== "/" && ["web", folder].map((root) => root + url).find(existsSync);
+    const [, folder, name] = url.match(/^\/(\d+)\/(.*)/) ?? [];
+    const file = folder ? `${folders[folder]}/${name}` : `web${url}`;
+    const path = url.endsWith(".gz") ? runtime : url !== "/" && existsSync(file) && file;
     const type = { js: "text/javascript", gz: "application/wasm" }[url.split(".").pop()];
     response.setHeader("content-type", type ?? "text/html");
     if (url.endsWith(".gz")) response.setHeader("content-encoding", "gzip");
     response.end(path ? readFileSync(path) : "");
   });
-  await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
   const browser = await launch(browserName);
+  await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
+  signal?.addEventListener("abort", () => browser.connected && browser.close());
   try {
     const page = await browser.newPage();
     await page.goto(`http://127.0.0.1:${server.address().port}/`);
-    return JSON.parse(await page.evaluate(runInPage));
+    const results = [];
+    for (const folder of folders.keys()) {
+      results.push(...JSON.parse(await page.evaluate(runInPage, folder)));
+    }
+    return results;
   } finally {
     await browser.close();
     server.close();
   }
 }
 
-async function runInPage() {
+async function runInPage(folder) {
   const runtime = await WebAssembly.compileStreaming(fetch("runtime.wasm.gz"));
   let worker, port;
   const request = (message) =>
@@ -56,10 +63,10 @@ async function runInPage() {
       port.postMessage({ number: 0, text: "", runtime, ...message });
     });
   const results = [];
-  const lines = (await (await fetch("cases.tsv")).text()).trimEnd().split("\n");
+  const lines = (await (await fetch(`${folder}/cases.tsv`)).text()).trimEnd().split("\n");
   for (const [number, line] of lines.entries()) {
     const [name, native, memory, nativeMs, moduleBytes, orderBytes] = line.split("\t");
-    const data = new Uint8Array(await (await fetch(`${number}.case`)).arrayBuffer());
+    const data = new Uint8Array(await (await fetch(`${folder}/${number}.case`)).arrayBuffer());
     const module = data.slice(0, +moduleBytes);
     const order = data.slice(+moduleBytes).slice(0, +orderBytes);
     const expected = data.slice(module.length + order.length);
@@ -78,5 +85,6 @@ async function runInPage() {
     results.push({ name, native, nativeMs: +nativeMs, topic, text, isEqual, ms });
     if (topic === "failed" && !/^engine: [a-z]/.test(text)) worker = void worker.terminate();
   }
+  worker?.terminate();
   return JSON.stringify(results);
 }

@@ -1,15 +1,19 @@
 // A test grid on loopback: a real coordinator with its site, a native worker and a scientist.
 
-import { execFile, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { on, once } from "node:events";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
-import { promisify } from "node:util";
+import { RUNTIMES, execute } from "./harness.js";
+import { RuntimeProxy } from "./proxy.js";
 
 const { MANYHANDS, REPOSITORY, WORKER = MANYHANDS } = process.env;
+
+/** A worker that is stopped does not wait long for its unit, which may be endless. */
+const WORKER_SETTINGS = 'priority = "inherited"\nlan = false\ndrain_grace = "1 s"';
 
 async function freePort() {
   const server = createServer().listen(0, "127.0.0.1");
@@ -24,10 +28,19 @@ async function isListening(port) {
   return once(socket, "connect").then(() => Boolean(socket.destroy()), () => false);
 }
 
+/** Starts a program that is killed if it outlives the tests, as after a timeout. */
+function spawnOwned(program, args, options) {
+  const child = spawn(program, args, options);
+  const kill = () => child.kill("SIGKILL");
+  process.on("exit", kill);
+  return child.on("exit", () => process.off("exit", kill));
+}
+
 /** Starts a program, and waits for its first line. */
 async function start(program, ...args) {
-  const child = spawn(program, args, { stdio: ["ignore", "pipe", "ignore"] });
-  await once(child.stdout, "data");
+  const child = spawnOwned(program, args, { stdio: ["ignore", "pipe", "ignore"] });
+  const [first] = await Promise.race([once(child.stdout, "data"), once(child, "exit")]);
+  if (!Buffer.isBuffer(first)) throw new Error(`${args[0]} has exited with status ${first}`);
   return child;
 }
 
@@ -43,18 +56,25 @@ export class Grid {
   flags = [];
   /** The workers that `join` has started, by name. */
   joined = new Map();
+  /** Ends the commands of a test that has timed out. */
+  #stopping = new AbortController();
 
-  /** `data` is a coordinator's data folder to start from, and `flags` are more arguments. */
-  static async start(browsers = "anonymous", data = undefined, flags = []) {
+  /**
+   * `runtime` is a key of `RUNTIMES`, `data` is a coordinator's data folder to start from, and
+   * `flags` are more arguments.
+   */
+  static async start({ browsers = "anonymous", runtime = "built", data, flags = [] } = {}) {
     const grid = Object.assign(new Grid(), { flags });
     if (data) {
       cpSync(data, `${grid.folder}/data`, { recursive: true });
-      await promisify(execFile)("chmod", ["-R", "go=", grid.folder]);
+      await execute("chmod", ["-R", "go=", grid.folder]);
     }
-    const site = `127.0.0.1:${await freePort()}`;
-    [grid.site, grid.listen] = [`http://${site}`, `127.0.0.1:${await freePort()}`];
-    grid.write("grid.toml", `[site]\nlisten = "${site}"\nname = "Primes"
-      browsers = "${browsers}"`);
+    const port = await freePort();
+    if (runtime !== "committed") grid.proxy = await RuntimeProxy.start(port, RUNTIMES[runtime]);
+    grid.site = grid.proxy?.address ?? `http://127.0.0.1:${port}`;
+    grid.listen = `127.0.0.1:${await freePort()}`;
+    grid.write("grid.toml", `drain = "1 s"\n[site]\nlisten = "127.0.0.1:${port}"\nname = "Primes"
+      browsers = "${browsers}"\n${grid.proxy ? `address = "${grid.site}"` : ""}`);
     await grid.restart();
     await grid.run("join", await grid.invite("scientist"), "--name", "<b>Number theory</b>");
     return grid;
@@ -68,7 +88,10 @@ export class Grid {
     this.coordinator = await start(MANYHANDS, "coordinator", "--listen", this.listen, ...settings);
   }
 
-  /** Moves the site behind nginx with the shipped configuration, and a self-signed certificate. */
+  /**
+   * Moves the site behind nginx with the shipped configuration, and a self-signed certificate. The
+   * grid must have the committed runtime.
+   */
   async addNginx() {
     const [inner, port] = [new URL(this.site).host, await freePort()];
     this.site = `https://127.0.0.1:${port}`;
@@ -77,7 +100,7 @@ export class Grid {
     await this.restart();
     const request = "req -x509 -newkey rsa:2048 -nodes -subj /CN=127.0.0.1";
     const files = "-keyout privkey.pem -out fullchain.pem";
-    await promisify(execFile)("openssl", `${request} ${files}`.split(" "), { cwd: this.folder });
+    await execute("openssl", `${request} ${files}`.split(" "), { cwd: this.folder });
     const shipped = readFileSync(`${REPOSITORY}/deploy/nginx.conf`, "utf8")
       .replace("listen 443", `listen 127.0.0.1:${port}`)
       .replaceAll("127.0.0.1:8080", inner)
@@ -87,7 +110,8 @@ export class Grid {
       events {} http { access_log off; ${kinds.map((k) => `${k}_temp_path ${k};`).join("")}
       ${shipped} }`);
     const options = { stdio: "inherit" };
-    this.nginx = spawn("nginx", ["-p", this.folder, "-e", "stderr", "-c", config], options);
+    const args = ["-p", this.folder, "-e", "stderr", "-c", config];
+    this.nginx = spawnOwned("nginx", args, options);
     while (!(await isListening(port))) {
       if (this.nginx.exitCode !== null) throw new Error("nginx has exited");
       await setTimeout(20);
@@ -97,7 +121,7 @@ export class Grid {
   async addWorker() {
     this.write("worker.toml", `invite = "${await this.invite("worker")}"
       data_dir = "${this.folder}/worker"\nslots = 1\nslot_memory = "1 GiB"\nalways = true
-      priority = "inherited"\nlan = false\n[peers]\nmode = "off"`);
+      ${WORKER_SETTINGS}\n[peers]\nmode = "off"`);
     await this.restartWorker();
   }
 
@@ -110,7 +134,7 @@ export class Grid {
   /** Starts a volunteer's worker with an invite or an account's code. */
   async join(name, invite) {
     const config = this.write(`${name}.toml`, `nickname = "${name}"\nslots = 1\nalways = true
-      priority = "inherited"\nlan = false`);
+      ${WORKER_SETTINGS}`);
     const flags = ["--config", config, "--data", `${this.folder}/${name}`, "--join", invite];
     this.joined.set(name, await start(MANYHANDS, "worker", "--yes", ...flags));
   }
@@ -120,7 +144,7 @@ export class Grid {
     const old = this.joined.get(name);
     await stop(old, "SIGTERM");
     const args = [...old.spawnargs.slice(1, -1), invite];
-    const child = spawn(MANYHANDS, args, { stdio: ["ignore", "ignore", "pipe"] });
+    const child = spawnOwned(MANYHANDS, args, { stdio: ["ignore", "ignore", "pipe"] });
     this.joined.set(name, child);
     const signal = AbortSignal.timeout(60_000);
     for await (const [line] of on(createInterface(child.stderr), "line", { signal })) {
@@ -149,8 +173,9 @@ export class Grid {
   }
 
   async run(...args) {
-    const options = { env: { ...process.env, MANYHANDS_PROFILE: this.profile }, timeout: 600_000 };
-    return (await promisify(execFile)(MANYHANDS, args, options)).stdout.trim();
+    const env = { ...process.env, MANYHANDS_PROFILE: this.profile };
+    const options = { env, timeout: 600_000, signal: this.#stopping.signal };
+    return (await execute(MANYHANDS, args, options)).trim();
   }
 
   /** Submits a job file, and returns the job's number. */
@@ -170,8 +195,10 @@ export class Grid {
   }
 
   async stop() {
+    this.#stopping.abort();
+    this.proxy?.stop();
     await stop(this.nginx, "SIGTERM");
-    for (const worker of [this.worker, ...this.joined.values()]) await stop(worker, "SIGTERM");
+    await Promise.all([this.worker, ...this.joined.values()].map((it) => stop(it, "SIGTERM")));
     await this.stopCoordinator();
     rmSync(this.folder, { recursive: true });
   }

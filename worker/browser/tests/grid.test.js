@@ -2,18 +2,16 @@
 // the tab's outputs and work counts to match that worker's.
 
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { request } from "node:http";
-import { test } from "node:test";
-import { promisify } from "node:util";
 import { BROWSERS, launch } from "./browsers.js";
 import { Grid } from "./grid.js";
+import { LONG, RUNTIMES, SHORT, compileWasiProbe, execute, test } from "./harness.js";
 import { firstStep, openPage, startComputing, waitFor, waitForState } from "./page.js";
 
-const { REPOSITORY, MANYHANDS_RUNTIMES, SCREENSHOTS, SHORT } = process.env;
-const LONG = { skip: SHORT && "long: run .ci/full browsers" };
+const { REPOSITORY, MANYHANDS_RUNTIMES, SCREENSHOTS } = process.env;
+const RUNTIME_BYTES_MAX = 950_000;
 
 /** Throws and catches, and writes an output that is uploaded in several parts. */
 const THROWER = `#include <cstdio>
@@ -51,10 +49,20 @@ const PYTHON = `import sys, manyhands
 with manyhands.Grid(profile=sys.argv[1], quorum=2, progress=False) as grid:
     print(list(grid.map(lambda n: sum(k * k for k in range(n)), [10, 100, 1000])))`;
 
-async function setUp(t, browserName, browsers) {
-  const [grid, browser] = await Promise.all([Grid.start(browsers), launch(browserName)]);
+async function setUp(t, browserName, options) {
+  const [grid, browser] = await Promise.all([Grid.start(options), launch(browserName)]);
   t.after(() => browser.close().finally(() => grid.stop()));
   return [grid, browser];
+}
+
+let thrower;
+
+/** Writes `a.wasm`. The program is compiled only once. */
+async function writeThrower(grid) {
+  const path = `${grid.folder}/a.wasm`;
+  if (thrower) return grid.write("a.wasm", thrower);
+  await grid.run("c++", "-O1", grid.write("a.cc", THROWER), "-o", path);
+  thrower = readFileSync(path);
 }
 
 async function screenshot(page, name) {
@@ -78,30 +86,42 @@ async function hasCheckpoint() {
   return false;
 }
 
-for (const name of BROWSERS) {
-  test(`${name} and a native worker form a quorum`, async (t) => {
-    const [grid, browser] = await setUp(t, name);
-    await grid.addWorker();
-    const page = await openPage(browser, grid);
-    await page.click("#start");
-    await grid.run("c++", "-O1", grid.write("a.cc", THROWER), "-o", `${grid.folder}/a.wasm`);
-    const jobs = [
-      await grid.mersenne([521, 523, 4423]),
-      await grid.submit(`${REPOSITORY}/examples/dedoppler/job.toml`),
-      await grid.submit(grid.write("a.toml", 'name = "a"\nmodule = "a.wasm"\n[quorum]\nsize = 2')),
-    ];
-    for (const job of jobs) await grid.run("watch", job);
-    await waitFor(page, () => document.querySelector("#verified").textContent === "10");
+async function formQuorum(t, browserName, runtime) {
+  const [grid, browser] = await setUp(t, browserName, { runtime });
+  await grid.addWorker();
+  const page = await openPage(browser, grid);
+  await page.click("#start");
+  const jobs = [
+    await grid.mersenne([521, 523, 4423]),
+    await grid.submit(`${REPOSITORY}/examples/dedoppler/job.toml`),
+  ];
+  await Promise.all([writeThrower(grid), compileWasiProbe(grid.folder)]);
+  jobs.push(
+    await grid.submit(grid.write("a.toml", 'name = "a"\nmodule = "a.wasm"\n[quorum]\nsize = 2')),
+    // Unlike the corpus, this job has a guest environment: devices, links and file times.
+    await grid.submit(grid.write("wasi.toml", `name = "wasi"\nmodule = "wasi.wasm"\nseed = 7
+      args = ["{n}"]\nenv.N = "{n}"\nquorum.size = 2\naxis = [{ name = "n", values = [1, 2] }]`)),
+  );
+  for (const job of jobs) await grid.run("watch", job);
+  await waitFor(page, () => document.querySelector("#verified").textContent === "12");
+  if (runtime === "built") assert.ok(grid.proxy.served > 0, "the tab ran the committed runtime");
 
-    const skip = LONG.skip ?? (!MANYHANDS_RUNTIMES && "MANYHANDS_RUNTIMES is not set");
-    await t.test("a Python call", { skip }, async () => {
-      const env = { ...process.env, PYTHONPATH: `${REPOSITORY}/python` };
-      const script = grid.write("call.py", PYTHON);
-      const python = ["python3", [script, grid.profile]];
-      const { stdout } = await promisify(execFile)(...python, { env, timeout: 600_000 });
-      assert.equal(stdout, "[285, 328350, 332833500]\n");
-    });
+  const skip = LONG.skip || (!MANYHANDS_RUNTIMES && "MANYHANDS_RUNTIMES is not set");
+  await t.test("a Python call", { skip }, async () => {
+    const env = { ...process.env, PYTHONPATH: `${REPOSITORY}/python` };
+    const args = [grid.write("call.py", PYTHON), grid.profile];
+    const printed = await execute("python3", args, { env, timeout: 600_000 });
+    assert.equal(printed, "[285, 328350, 332833500]\n");
   });
+}
+
+// The short run has each browser and each runtime once.
+for (const name of BROWSERS) {
+  for (const runtime of Object.keys(RUNTIMES)) {
+    const isShort = SHORT && (name === "chromium") === (runtime === "committed");
+    const title = `${name} with the ${runtime} runtime and a native worker form a quorum`;
+    test(title, isShort ? {} : LONG, (t) => formQuorum(t, name, runtime));
+  }
 }
 
 test("a unit survives a closed tab, a pause and a coordinator's crash", LONG, async (t) => {
@@ -146,7 +166,7 @@ test("a unit survives a closed tab, a pause and a coordinator's crash", LONG, as
 test("a 64-bit job with threads survives a killed worker, with native results", async (t) => {
   const [grid, browser] = await setUp(t, "chromium");
   const [source, native] = [grid.write("a.c", THREADS), `${grid.folder}/native`];
-  await promisify(execFile)("cc", ["-O2", "-pthread", source, "-o", native]);
+  await execute("cc", ["-O2", "-pthread", source, "-o", native]);
   await grid.run("cc", "-pthread", source, "-o", `${grid.folder}/a.wasm`);
   const seeds = [1, 2, 3, 4, 5, 6].map((it) => it * 2 ** 40);
   const job = await grid.submit(grid.write("a.toml", `name = "a"\nmodule = "a.wasm"
@@ -159,18 +179,18 @@ test("a 64-bit job with threads survives a killed worker, with native results", 
   await grid.run("watch", job);
   await grid.run("fetch", job, "--to", `${grid.folder}/results`);
   for (const [unit, seed] of seeds.entries()) {
-    const { stdout } = await promisify(execFile)(native, [String(seed)]);
+    const stdout = await execute(native, [String(seed)]);
     assert.equal(readFileSync(`${grid.folder}/results/${unit}-stdout`, "utf8"), stdout);
   }
 });
 
 test("a tab behind nginx runs a workflow, and skips jobs closed to browsers", async (t) => {
-  const grid = await Grid.start();
+  const grid = await Grid.start({ runtime: "committed" });
   const browser = await launch("chromium", { acceptInsecureCerts: true });
   t.after(() => browser.close().finally(() => grid.stop()));
   await grid.addNginx();
   await grid.addWorker();
-  await grid.run("c++", "-O1", grid.write("a.cc", THROWER), "-o", `${grid.folder}/a.wasm`);
+  await writeThrower(grid);
   const workflow = (name, keys) => grid.submit(grid.write("a.toml", `name = "${name}"
     module = "a.wasm"\n[[stage]]\nname = "first"\n${keys}
     [[stage]]\nname = "second"\nstdin = { stage = "first", output = "stdout" }`));
@@ -185,7 +205,7 @@ test("a tab behind nginx runs a workflow, and skips jobs closed to browsers", as
 });
 
 test("a tab pauses on battery, and ignores synthetic clicks", async (t) => {
-  const [grid, browser] = await setUp(t, "chromium", "independent");
+  const [grid, browser] = await setUp(t, "chromium", { browsers: "independent" });
   await grid.mersenne([216091], 1);
   const page = await openPage(browser, grid);
   await page.evaluate(() => {
@@ -212,7 +232,8 @@ test("only the site's own page connects, and only if the operator allows it", as
     response.socket.destroy();
     return response.statusCode;
   };
-  const [on, off] = [await Grid.start(), await Grid.start("off")];
+  const start = (browsers) => Grid.start({ browsers, runtime: "committed" });
+  const [on, off] = [await start("anonymous"), await start("off")];
   t.after(() => Promise.all([on.stop(), off.stop()]));
   assert.equal(await status(on, on.site), 101);
   assert.equal(await status(on, "https://other.example"), 403);
@@ -224,5 +245,7 @@ test("only the site's own page connects, and only if the operator allows it", as
   assert.match(notices.headers.get("content-type"), /^text\/plain/);
   assert.match(await notices.text(), /^ {2}curve25519-dalek .*^ {2}zstd-sys /ms);
   const runtime = await (await fetch(`${on.site}${served}runtime.wasm.gz`)).arrayBuffer();
-  assert.ok(WebAssembly.validate(runtime) && readFileSync("web/runtime.wasm.gz").length < 950_000);
+  assert.ok(WebAssembly.validate(runtime) && statSync(RUNTIMES.committed).size < RUNTIME_BYTES_MAX);
+  // Only the optimised build is this small.
+  if (process.env.OPTIMISED) assert.ok(statSync(RUNTIMES.built).size < RUNTIME_BYTES_MAX);
 });

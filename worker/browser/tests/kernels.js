@@ -1,18 +1,19 @@
 // Measures the kernels' speed in each browser relative to wasmtime, as the best of three rounds.
 //
-//   worker/browser/check.sh tests/kernels.js
+//   RUNTIME=$(worker/browser/build.sh --release) worker/browser/check.sh tests/kernels.js
 
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { BROWSERS, runCases } from "./browsers.js";
+import { RUNTIMES } from "./harness.js";
 
 const KERNELS = ["pi", "lennard-jones", "fft", "sieve", "smith-waterman", "hash", "mandelbrot"];
 const modules = KERNELS.map((name) => `${process.env.REPOSITORY}/tasks/wasm/${name}.wasm`);
 const folder = mkdtempSync(`${tmpdir()}/manyhands-kernels-`);
 execFileSync(process.env.TWIN, ["browser", "--to", folder, ...modules, ...modules, ...modules]);
 for (const browser of BROWSERS) {
-  const results = await runCases(browser, folder);
+  const results = await runCases(browser, RUNTIMES.built, [folder]);
   if (!results.every((r) => r.isEqual && r.native === "success")) throw new Error("run failed");
   let product = 1;
   for (const name of KERNELS) {

@@ -5,9 +5,9 @@
 import assert from "node:assert/strict";
 import { cpSync, existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
-import { test } from "node:test";
 import { launch } from "./browsers.js";
 import { Grid } from "./grid.js";
+import { test } from "./harness.js";
 import { firstStep, openPage, startComputing, waitFor, waitForState } from "./page.js";
 
 const { RELEASE, REPOSITORY } = process.env;
@@ -43,7 +43,9 @@ async function importDatabase({ version, stores }) {
 }
 
 async function setUp(t, data) {
-  const [grid, browser] = await Promise.all([Grid.start("anonymous", data), launch("chromium")]);
+  // A fixture comes from the runtime that its release ships.
+  const starting = Grid.start({ data, runtime: RELEASE ? "committed" : "built" });
+  const [grid, browser] = await Promise.all([starting, launch("chromium")]);
   t.after(() => browser.close().finally(() => grid.stop()));
   return [grid, await openPage(browser, grid)];
 }

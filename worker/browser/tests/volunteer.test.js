@@ -2,29 +2,28 @@
 // the coordinator uses PostgreSQL. SCREENSHOTS names a folder for pictures of the pages.
 
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
 import axe from "axe-core";
 import { launch } from "./browsers.js";
 import { Grid } from "./grid.js";
+import { execute, test } from "./harness.js";
 import { openPage, waitFor } from "./page.js";
 
 const { MANYHANDS_TEST_POSTGRES: POSTGRES, REPOSITORY, SCREENSHOTS } = process.env;
 const [PHONE, DESKTOP] = [{ width: 375, height: 740 }, { width: 1200, height: 800 }];
 
-function databaseFlags() {
+async function databaseFlags() {
   if (!POSTGRES) return [];
   const name = `volunteer_${process.hrtime.bigint()}`;
-  execFileSync("psql", [`${POSTGRES}/postgres`, "-Xqc", `create database ${name}`]);
+  await execute("psql", [`${POSTGRES}/postgres`, "-Xqc", `create database ${name}`]);
   const certificate = process.env.MANYHANDS_TEST_POSTGRES_CERTIFICATE;
   return ["--database", `${POSTGRES}/${name}?sslmode=verify-full&sslrootcert=${certificate}`];
 }
 
 /** A grid whose site offers an invite, with another volunteer's worker to confirm results. */
 async function setUp(t) {
-  const starting = Grid.start("anonymous", undefined, databaseFlags());
+  const starting = Grid.start({ flags: await databaseFlags() });
   const [grid, browser] = await Promise.all([starting, launch("chromium")]);
   t.after(() => browser.close().finally(() => grid.stop()));
   const invite = await grid.invite("worker", "--uses", "100", "--expires", "never");
