@@ -2,6 +2,7 @@
 
 mod people;
 mod servers;
+mod sheet;
 mod workflow;
 mod writing;
 
@@ -20,6 +21,16 @@ use crate::process::{run, stderr, stdout};
 const FOLDER: &str = "/grid/";
 /// The placeholder for the coordinator's address in fixtures.
 const ADDRESS: &str = "127.0.0.1:7654";
+/// The files that have these placeholders, if a fixture has them.
+const RELOCATED: [&str; 6] = [
+    "ada.toml",
+    "ada/joined-address",
+    "grace.toml",
+    "grace/joined-address",
+    "profile/coordinator",
+    RECOVERY_CODE,
+];
+const RECOVERY_CODE: &str = "ada-recovery-code.txt";
 
 /// This release had no site, roles or backups.
 const FIRST: &str = "d83231a";
@@ -216,6 +227,14 @@ fn releases() -> Vec<PathBuf> {
     folders
 }
 
+/// The folders of this name, of the releases that have one.
+fn subfolders(name: &str) -> Vec<PathBuf> {
+    let folders = releases().into_iter().map(|release| release.join(name));
+    let folders: Vec<PathBuf> = folders.filter(|folder| folder.is_dir()).collect();
+    assert!(!folders.is_empty(), "no release left a folder `{name}`");
+    folders
+}
+
 fn released() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released"))
 }
@@ -230,7 +249,7 @@ fn open(release: &Path) -> Grid {
 fn start(dir: tempfile::TempDir) -> Grid {
     let grid = Grid::open(dir);
     let address = format!("127.0.0.1:{}", grid.port());
-    for name in ["ada.toml", "profile/coordinator"] {
+    for name in RELOCATED.into_iter().filter(|name| grid.path(name).exists()) {
         let text = fs::read_to_string(grid.path(name)).unwrap();
         let text = text.replace(FOLDER, &grid.text("")).replace(ADDRESS, &address);
         fs::write(grid.path(name), text).unwrap();

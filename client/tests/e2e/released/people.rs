@@ -18,12 +18,22 @@ pub(super) fn write(grid: &Grid) {
     fs::create_dir_all(grid.path("coordinator/site")).unwrap();
     fs::write(grid.path("coordinator/site/about.md"), ABOUT).unwrap();
 
-    let (site, path) = split(&grid.ok(&["worker", "site", "--data", &grid.text("ada")]));
-    let head = site.request("POST", &path, FORM, "").head;
-    let cookie = head.split_once("set-cookie: ").unwrap().1.split(';').next().unwrap();
-    let headers = format!("{FORM}Cookie: {cookie}\r\n");
-    site.request("POST", "/me", &headers, "act=both&name=Ada+%C3%9Cbung&team=Night+Owls");
+    post_as_ada(grid, "/me", "act=both&name=Ada+%C3%9Cbung&team=Night+Owls");
     check(grid);
+}
+
+pub(super) fn create_recovery_code(grid: &Grid) -> String {
+    let page = post_as_ada(grid, "/me/account", "act=recovery");
+    let code = &page[page.find("manyhands://").unwrap()..];
+    code[..code.find(['<', '"']).unwrap()].to_owned()
+}
+
+/// Signs in with a link from ada's worker, submits a form, and returns the reply's body.
+fn post_as_ada(grid: &Grid, path: &str, form: &str) -> String {
+    let (site, link) = split(&grid.ok(&["worker", "site", "--data", &grid.text("ada")]));
+    let head = site.request("POST", &link, FORM, "").head;
+    let cookie = head.split_once("set-cookie: ").unwrap().1.split(';').next().unwrap();
+    site.request("POST", path, &format!("{FORM}Cookie: {cookie}\r\n"), form).body
 }
 
 pub(super) fn check(grid: &Grid) {
@@ -32,11 +42,16 @@ pub(super) fn check(grid: &Grid) {
     assert_eq!(scientist["share"], 2, "{scientist}");
     assert_eq!(scientist["jobs_max"], 10, "{scientist}");
 
-    let (site, _) = split(&grid.ok(&["site"]));
+    assert_page_has(grid, "/", &[ABOUT]);
     // Ada joined after the two liars.
-    let ada = "/volunteers/3";
-    for (path, text) in [("/", ABOUT), (ada, "Ada Übung"), (ada, "Night Owls")] {
-        let page = site.request("GET", path, "", "").body;
+    assert_page_has(grid, "/volunteers/3", &["Ada Übung", "Night Owls"]);
+}
+
+/// Asserts that a page of the site shows these texts to a visitor who has not signed in.
+pub(super) fn assert_page_has(grid: &Grid, path: &str, texts: &[&str]) {
+    let (site, _) = split(&grid.ok(&["site"]));
+    let page = site.request("GET", path, "", "").body;
+    for text in texts {
         assert!(page.contains(text), "{text} is not on {path}: {page}");
     }
 }

@@ -33,7 +33,15 @@ pub(super) fn open(fixture: &Path) -> Grid {
     replace(&storage, DATABASE, &without_secrets(&database));
     let settings = dir.path().join("coordinator.toml");
     let text = fs::read_to_string(&settings).unwrap();
-    fs::write(settings, format!("database = {database:?}\n{text}")).unwrap();
+    fs::write(&settings, format!("database = {database:?}\n{text}")).unwrap();
+    // Since 0.3.0 a bucket names its database, and a restored dump only reads until it takes over.
+    if stored.join("bucket/owner").exists() {
+        let data = dir.path().join("coordinator");
+        let grid = ["--config", settings.to_str().unwrap(), "--data", data.to_str().unwrap()];
+        let reconcile = ["coordinator", "reconcile", "--take-over"];
+        let output = run(dir.path(), &[&reconcile[..], &grid].concat());
+        assert!(output.status.success(), "{}{}", stdout(&output), stderr(&output));
+    }
     start(dir)
 }
 

@@ -2,9 +2,9 @@
 //! the worker has a checkpoint of the second generation.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use super::{open, progress, releases, servers};
+use super::{open, progress, servers, subfolders};
 use crate::grid::{Grid, JobNumber, files, write_files};
 
 /// The least progress of the checkpoint.
@@ -12,7 +12,7 @@ const CHECKPOINT_PPM: u64 = 400_000;
 
 #[test]
 fn released_worker_resumes_its_checkpoint_and_the_workflow_finishes() {
-    for folder in folders() {
+    for folder in subfolders("workflow") {
         finish(open(&folder), &folder);
     }
 }
@@ -20,16 +20,9 @@ fn released_worker_resumes_its_checkpoint_and_the_workflow_finishes() {
 #[test]
 #[ignore = "needs servers: run deploy/cluster/check.sh"]
 fn released_workflow_finishes_in_its_cluster() {
-    for folder in folders() {
+    for folder in subfolders("workflow") {
         finish(servers::open(&folder), &folder);
     }
-}
-
-fn folders() -> Vec<PathBuf> {
-    let folders = releases().into_iter().map(|release| release.join("workflow"));
-    let folders: Vec<PathBuf> = folders.filter(|folder| folder.is_dir()).collect();
-    assert!(!folders.is_empty(), "no release left a workflow");
-    folders
 }
 
 fn finish(mut grid: Grid, folder: &Path) {

@@ -12,8 +12,8 @@ use std::{env, fs};
 use manyhands_coordinator::store::sqlite::SqliteStore;
 
 use super::{
-    ADDRESS, COLLUDERS, FOLDER, JOBS, PROGRESS_PPM_MIN, command_line, people, progress, released,
-    servers, workflow,
+    ADDRESS, COLLUDERS, FOLDER, JOBS, PROGRESS_PPM_MIN, RELOCATED, command_line, people, progress,
+    released, servers, sheet, workflow,
 };
 use crate::colluders::is_banned;
 use crate::grid::{Grid, JobNumber, files};
@@ -49,8 +49,10 @@ fn write_release_fixture() {
     stop_in_the_middle(&mut grid);
     save_fixture(&grid, &fixture);
     servers::write(&fixture);
-    save_fixture(&workflow::write(), &fixture.join("workflow"));
-    servers::write(&fixture.join("workflow"));
+    for (name, grid) in [("workflow", workflow::write()), ("sheet", sheet::write())] {
+        save_fixture(&grid, &fixture.join(name));
+        servers::write(&fixture.join(name));
+    }
 }
 
 /// Creates a project key and a coordinator record. The record lists an unused address, because
@@ -147,7 +149,9 @@ fn stop_in_the_middle(grid: &mut Grid) {
 /// Copies the persistent files to `fixture`, with placeholders for the folder and the address.
 fn save_fixture(grid: &Grid, fixture: &Path) {
     // A socket cannot be copied.
-    fs::remove_file(grid.path("ada/control")).unwrap();
+    for socket in ["ada/control", "grace/control"] {
+        manyhands_os::disk::remove(&grid.path(socket)).unwrap();
+    }
     // Checkpoints the write-ahead log, which would be larger than all other files together.
     drop(SqliteStore::open(&grid.path("coordinator/coordinator.db")).unwrap());
     let address = format!("127.0.0.1:{}", grid.port());
@@ -157,7 +161,7 @@ fn save_fixture(grid: &Grid, fixture: &Path) {
         }
         let path = fixture.join(&name);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
-        if name.ends_with(".toml") || name == "profile/coordinator" {
+        if name.ends_with(".toml") || RELOCATED.contains(&name.as_str()) {
             let text = String::from_utf8(bytes).unwrap();
             let text = text.replace(&grid.text(""), FOLDER).replace(&address, ADDRESS);
             fs::write(path, text).unwrap();
