@@ -76,6 +76,7 @@ check_inputs() {
 
 case ${1:-} in
 record)
+    : "${2:?name the binaries: browser or tasks}"
     text=$(inputs_line "$2"; outputs "$2")
     echo "$text" >"${stamps[$2]}"
     ;;

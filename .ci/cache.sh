@@ -5,7 +5,9 @@
 #   MANYHANDS_CI_CACHE_MIB   the size to which `trim_cache` reduces it
 
 shopt -s inherit_errexit
-export MANYHANDS_CI_CACHE=${MANYHANDS_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/manyhands-ci}
+MANYHANDS_CI_CACHE=${MANYHANDS_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/manyhands-ci}
+[[ $MANYHANDS_CI_CACHE == /* ]] || MANYHANDS_CI_CACHE=$PWD/$MANYHANDS_CI_CACHE
+export MANYHANDS_CI_CACHE
 
 # cache_entry NAME INPUT...: prints the path of an entry, and marks it as used.
 cache_entry() {
@@ -31,11 +33,16 @@ fill_once() {
 # Removes the least recently used entries until the cache fits. It ignores other files.
 trim_cache() {
     local entry size total=0 limit=${MANYHANDS_CI_CACHE_MIB:-20480}
+    [[ $limit =~ ^(0|[1-9][0-9]*)$ ]] ||
+        { echo "MANYHANDS_CI_CACHE_MIB must be a number of MiB, not $limit" >&2 && return 2; }
+    rm -rf "$MANYHANDS_CI_CACHE/removed"
     while read -rd '' _ entry; do
         size=$(du -sm "$entry" | cut -f 1)
         if ((total + size > limit)); then
             echo "removing $entry from the cache, $size MiB"
-            rm -rf "$entry"
+            # An interrupted removal must not leave an entry that looks complete.
+            mv "$entry" "$MANYHANDS_CI_CACHE/removed"
+            rm -rf "$MANYHANDS_CI_CACHE/removed"
         else
             total=$((total + size))
         fi

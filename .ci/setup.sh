@@ -31,11 +31,14 @@ conda=$(cache_entry servers "${conda_packages[@]}")
 
 # Cargo judges our own crates by modification times, which say nothing across checkouts.
 forget_other_checkout() {
-    [ "$(cat "$CARGO_TARGET_DIR/checkout" 2>/dev/null)" != "$PWD" ] || return 0
+    local checkout
+    # Containers mount different checkouts at one path.
+    checkout="$PWD $(stat -c '%i %W' .)"
+    [ "$(cat "$CARGO_TARGET_DIR/checkout" 2>/dev/null)" != "$checkout" ] || return 0
     local ours='manyhands|mersenne|dedoppler|fold|kernels|observation'
     find "$CARGO_TARGET_DIR" -regextype posix-extended -regex ".*/\.fingerprint/($ours)-[^/]*" \
         -prune -exec rm -rf {} +
-    echo "$PWD" >"$CARGO_TARGET_DIR/checkout"
+    echo "$checkout" >"$CARGO_TARGET_DIR/checkout"
 }
 forget_other_checkout
 

@@ -66,8 +66,12 @@ runner_keeps_the_status_and_ends_a_hung_test_with_its_children() {
 #[test] fn passes() {}
 #[test] fn fails() { panic!() }
 #[test] fn hangs() {
-    let lock = std::env::var("work").unwrap() + "/child";
-    std::process::Command::new("flock").args([&lock, "sleep", "1000"]).status().unwrap();
+    let lock = concat!(env!("work"), "/child");
+    std::process::Command::new("flock").args([lock, "sleep", "1000"]).status().unwrap();
+}
+#[test] fn leaks() {
+    let lock = concat!(env!("work"), "/parent");
+    std::process::Command::new("flock").args([lock, "true"]).spawn().unwrap();
 }
 RUST
     local run='.cargo/runner.sh "$work/deps/tests"'
@@ -76,9 +80,18 @@ RUST
     expect 101 "$run fails"
     for threads in 1 3; do
         expect 124 "MANYHANDS_TEST_TIMEOUT=3 $run --test-threads $threads fails hangs"
-        [ "$(sed '1,/these are unfinished/d' "$work/output" | grep -xE 'fails|hangs')" = hangs ]
+        [ "$(grep unfinished "$work/output")" = '  unfinished: hangs' ]
         flock --timeout 60 "$work/child" true
     done
+    # As on a system without procps.
+    mkdir "$work/bin"
+    ln -s /bin/false "$work/bin/pgrep"
+    expect 124 "PATH=$work/bin:\$PATH MANYHANDS_TEST_TIMEOUT=3 $run -q passes hangs"
+    if grep -q unfinished "$work/output"; then return 1; fi
+    flock --timeout 60 "$work/child" true
+    # The child lives, with the harness's output open, until the runner has ended.
+    expect 0 "flock --close $work/parent $run leaks"
+    grep -q 'left a process running' "$work/output"
     # A program of `cargo run` replaces the runner, and keeps its standard input.
     expect 0 'echo input | exec .cargo/runner.sh /bin/cat'
     grep -qx input "$work/output"

@@ -209,16 +209,14 @@ fn the_core_is_imported_by_its_current_paths() {
 
 #[test]
 fn architecture_table_lists_the_top_level_folders_and_crates() {
-    let page = fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
-    let cells = page.lines().filter_map(|row| row.strip_prefix("| `")?.split_once("/` |"));
-    let listed: BTreeSet<&Path> = cells.map(|(folder, _)| Path::new(folder)).collect();
+    let listed = listed_folders();
     let files = sources(&["rs", "toml", "md"]);
     let top_level = files.iter().filter_map(|it| it.path.parent()?.iter().next().map(Path::new));
     assert!(top_level.clone().collect::<BTreeSet<_>>().len() <= TOP_LEVEL_FOLDERS_MAX);
     let manifests = files.iter().filter(|it| it.path.ends_with("Cargo.toml"));
     let crates = manifests.filter_map(|it| it.path.parent());
     let crates = crates.filter(|it| *it != Path::new("") && !it.starts_with("tasks"));
-    let missing: BTreeSet<_> = top_level.chain(crates).filter(|it| !listed.contains(it)).collect();
+    let missing: BTreeSet<_> = top_level.chain(crates).filter(|it| !listed.contains(*it)).collect();
     let stale: Vec<_> = listed.iter().filter(|folder| !root().join(folder).is_dir()).collect();
     assert!(missing.is_empty() && stale.is_empty(), "missing: {missing:?}, stale: {stale:?}");
 }
@@ -244,12 +242,30 @@ fn sources(extensions: &[&str]) -> Vec<Source> {
     found
 }
 
+/// The folders in the layout table of ARCHITECTURE.md.
+fn listed_folders() -> BTreeSet<PathBuf> {
+    let page = fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
+    let cells = page.lines().filter_map(|row| row.strip_prefix("| `")?.split_once("/` |"));
+    cells.map(|(folder, _)| folder.into()).collect()
+}
+
+/// Whether a top-level folder is the repository's, unlike `vendor` or a user's jobs. An archive of
+/// the sources has no Git index, so the layout table counts too.
+fn is_ours(name: &str) -> bool {
+    let is_tracked = || {
+        let git = Command::new("git").args(["ls-files", "--", name]).current_dir(root()).output();
+        git.is_ok_and(|output| !output.stdout.is_empty())
+    };
+    listed_folders().iter().any(|folder| folder.starts_with(name)) || is_tracked()
+}
+
 fn collect(folder: &Path, extensions: &[&str], found: &mut Vec<Source>) {
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
         if path.is_dir() {
-            let is_foreign = name.starts_with('.') || name == "target";
+            let is_foreign =
+                name.starts_with('.') || name == "target" || (folder == root() && !is_ours(name));
             if !is_foreign {
                 collect(&path, extensions, found);
             }

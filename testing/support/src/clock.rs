@@ -28,7 +28,12 @@ impl Clock {
     }
 
     pub fn environment(&self) -> Environment {
-        vec![("LD_PRELOAD", self.library.clone()), ("CLOCK_OFFSET", self.offset.clone())]
+        // `LD_PRELOAD` cannot hold a path with a space.
+        vec![
+            ("LD_LIBRARY_PATH", self.library.parent().unwrap().into()),
+            ("LD_PRELOAD", self.library.file_name().unwrap().into()),
+            ("CLOCK_OFFSET", self.offset.clone()),
+        ]
     }
 
     /// Sets the clock `ahead_s` seconds ahead of the real one.

@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::net::{TcpListener, UdpSocket};
+use std::os::fd::AsRawFd as _;
 use std::os::unix::net::UnixListener;
 
 use manyhands_test_support::idle::Process;
@@ -72,12 +73,14 @@ fn opening_a_socket_kills_the_process() {
     let escapee = Escapee::new();
     let tcp = TcpListener::bind("127.0.0.1:0").unwrap();
     let udp = UdpSocket::bind("127.0.0.1:0").unwrap();
-    let path = escapee.inside("socket");
+    // A socket's path has at most 107 bytes, and `TMPDIR` may be longer.
+    let folder = fs::File::open(escapee.inside("")).unwrap();
+    let path = format!("/proc/{}/fd/{}/socket", std::process::id(), folder.as_raw_fd());
     let _unix = UnixListener::bind(&path).unwrap();
     let targets = [
         ("tcp", tcp.local_addr().unwrap().to_string()),
         ("udp", udp.local_addr().unwrap().to_string()),
-        ("unix", path.to_str().unwrap().to_owned()),
+        ("unix", path),
     ];
     for (action, target) in targets {
         assert_eq!(escapee.unisolated(action, &target), Outcome::Success, "{action}");
