@@ -1,6 +1,7 @@
 //! The owner's control of a worker: pausing, status messages and control commands.
 
 use std::fs;
+use std::process::Command;
 
 use manyhands_test_support::governed;
 
@@ -66,4 +67,16 @@ fn invalid_rule_is_refused_with_its_location() {
     fs::write(&config, text).expect("the settings are written");
     let printed = grid.fails(2, &["worker", "--config", &config]);
     assert!(printed.contains("worker.toml:3:43: the rule `heat`: after `> 80"), "{printed}");
+}
+
+#[test]
+fn control_socket_works_with_a_long_temporary_folder() {
+    let mut grid = Grid::start();
+    grid.add_worker("ada", "ada", "");
+    let folder = grid.path(&"x".repeat(120));
+    std::os::unix::fs::symlink(grid.path("ada"), &folder).expect("the link is made");
+    let mut status = Command::new(env!("CARGO_BIN_EXE_manyhands"));
+    status.args(["worker", "status", "--data"]).arg(&folder).env("TMPDIR", &folder);
+    let output = status.output().expect("the command starts");
+    assert!(output.status.success(), "{}", stderr(&output));
 }

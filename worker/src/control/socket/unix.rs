@@ -54,7 +54,11 @@ impl ShortPath {
         if path.as_os_str().len() < PATH_BYTES_MAX {
             return Ok(Self { path, _link: None });
         }
-        let temp = tempfile::tempdir()?;
+        let mut temp = tempfile::tempdir()?;
+        // Batch systems and build sandboxes set a long `TMPDIR`.
+        if temp.path().join("to").join(NAME).as_os_str().len() >= PATH_BYTES_MAX {
+            temp = tempfile::tempdir_in("/tmp")?;
+        }
         let link = temp.path().join("to");
         std::os::unix::fs::symlink(std::path::absolute(folder)?, &link)?;
         Ok(Self { path: link.join(NAME), _link: Some(temp) })
