@@ -278,3 +278,18 @@ async fn hash_file(path: &Path) -> Result<Option<(blake3::Hasher, u64)>, Downloa
 fn io_error(path: &Path) -> impl FnOnce(io::Error) -> DownloadError + '_ {
     move |error| DownloadError::Io { path: path.to_owned(), error }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn inline_content_with_another_digest_is_not_written() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("partial");
+        let blob = ExpectedBlob { digest: Digest::of(b"right"), size_bytes: 5, inline: None };
+        let result = write_inline(&Bytes::from_static(b"wrong"), &blob, &path).await;
+        assert!(matches!(result, Err(DownloadError::Spoilt { .. })), "{result:?}");
+        assert!(!path.exists());
+    }
+}

@@ -367,7 +367,10 @@ pub(crate) fn zlib_is_found_once_installed() -> Result<(), String> {
     folder.share_sysroot();
     let manyhands = |line: &str| format!("XDG_CACHE_HOME=$PWD/cache $M {line}");
     folder.expect(&manyhands("cc program.c -lz"), 1, "`manyhands cc --install zlib`");
-    folder.expect(&manyhands(&format!("cc --install zlib --from '{archive}'")), 0, "is installed");
+    let install = manyhands(&format!("cc --install zlib --from '{archive}'"));
+    let broken_make = "mkdir broken; ln -s /bin/false broken/make; PATH=$PWD/broken:$PATH";
+    folder.expect(&format!("{broken_make} {install}"), 1, "the build of zlib failed");
+    folder.expect(&install, 0, "is installed");
     folder.expect(&manyhands("cc program.c -lz"), 0, "");
     assert_eq!(folder.manyhands("cc-run a.out"), "42 e8b7be43");
     Ok(())

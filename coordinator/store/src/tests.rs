@@ -110,6 +110,18 @@ fn format_1_is_migrated() {
     assert_eq!(rows[1].entry.at, Timestamp(1001));
 }
 
+#[test]
+fn ledger_with_a_missing_row_is_not_migrated() {
+    let (_dir, path, old) = old_database(1);
+    let rows = "insert into ledger
+                (seq, unit, number, host, volunteer, claim, \"grant\", granted_at)
+                values (1, 3, 0, 7, 1, 9, 8, 1000), (3, 4, 0, 7, 1, 9, 8, 1001)";
+    old.execute_batch(rows).unwrap();
+    old.close().unwrap();
+    let error = SqliteStore::open(&path).unwrap_err().to_string();
+    assert!(error.contains("row 2 is missing"), "{error}");
+}
+
 /// Replicas keep their vote, suspensions become permanent and start a new epoch, and active hosts
 /// keep the strikes in their trust record.
 #[test]

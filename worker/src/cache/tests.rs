@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
 use manyhands_core::base::digest::Digest;
+use manyhands_core::job::manifest::Artefact;
 use manyhands_net::link::{self, Endpoint};
 use manyhands_proto::v1;
 use manyhands_proto::v1::blobs_server::{Blobs, BlobsServer};
@@ -54,6 +55,20 @@ async fn least_recently_used_blob_is_evicted_first() {
     }
     let files = fs::read_dir(dir.path().join("whole")).unwrap().count();
     assert_eq!(files, 3);
+}
+
+#[test]
+fn blobs_fit_if_the_distinct_ones_are_within_the_limit() {
+    let (_dir, cache) = new_cache();
+    let blob = |letter, bytes| Artefact {
+        name: String::new(),
+        digest: Digest::of(&[letter]),
+        bytes,
+        salt: None,
+    };
+    cache.check_fit([blob(1, 600), blob(1, 600), blob(2, 400)].iter()).unwrap();
+    let result = cache.check_fit([blob(1, 600), blob(2, 401)].iter());
+    assert!(matches!(result, Err(CacheError::TooSmall { .. })), "{result:?}");
 }
 
 #[tokio::test]

@@ -1,6 +1,7 @@
 //! Tests which modules preparation refuses, and the error messages.
 
-use manyhands_prepare::{Kind, Refusal, prepare};
+use manyhands_prepare::{Kind, MODULE_BYTES_MAX, Refusal, prepare};
+use wasm_encoder::Section as _;
 
 fn refusal(wat: &str) -> String {
     prepare(&wat::parse_str(wat).unwrap()).unwrap_err().to_string()
@@ -30,8 +31,18 @@ fn non_modules_and_oversized_files_are_refused() {
     assert_eq!(prepare(b"#!/bin/sh\n"), Err(Refusal::NotWasm));
     assert_eq!(prepare(b"\x7fELF\x02\x01\x01\0"), Err(Refusal::NotWasm));
     assert_eq!(prepare(b"\0asm\x0d\0\x01\0"), Err(Refusal::Component));
-    let large = vec![0; manyhands_prepare::MODULE_BYTES_MAX + 1];
+    let large = vec![0; MODULE_BYTES_MAX + 1];
     assert!(matches!(prepare(&large), Err(Refusal::TooLarge { .. })));
+}
+
+#[test]
+fn module_that_preparation_makes_too_large_is_refused() {
+    let mut wasm = wat::parse_str(command("")).unwrap();
+    // The headers of the section and of its segment take 13 bytes.
+    let padding = MODULE_BYTES_MAX - wasm.len() - 13;
+    wasm_encoder::DataSection::new().passive(vec![0; padding]).append_to(&mut wasm);
+    assert!(wasm.len() <= MODULE_BYTES_MAX);
+    assert!(matches!(prepare(&wasm), Err(Refusal::TooLarge { .. })));
 }
 
 #[test]

@@ -131,3 +131,19 @@ impl Interceptor for AssertKey {
         Ok(request)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use http::HeaderValue;
+
+    use super::*;
+
+    #[test]
+    fn repeated_key_header_is_refused() {
+        let mut headers = HeaderMap::new();
+        for value in ["first", "second"] {
+            headers.append(KEY_HEADER, HeaderValue::from_static(value));
+        }
+        assert_eq!(asserted_key(&headers), Err(PeerError::RepeatedKey));
+    }
+}
