@@ -2,7 +2,8 @@
 //! connects. No result may be lost or counted twice.
 //!
 //! ```text
-//! cargo test --workspace --test e2e -- --ignored --nocapture killed_two_hundred_times
+//! MANYHANDS_TEST_FULL=1 cargo test --workspace --test e2e -- --ignored --nocapture \
+//!     killed_two_hundred_times
 //! ```
 
 use std::collections::BTreeSet;

@@ -2,8 +2,8 @@
 //! stop, every job must end with the results of an undisturbed run. No coordinator is restarted.
 //!
 //! ```text
-//! CHAOS_FAULTS=200 CHAOS_SEED=7 deploy/cluster/check.sh cargo test --workspace --test e2e -- \
-//!     --ignored server_faults
+//! MANYHANDS_TEST_FULL=1 CHAOS_FAULTS=200 CHAOS_SEED=7 deploy/cluster/check.sh \
+//!     cargo test --workspace --test e2e -- --ignored server_faults
 //! ```
 
 pub(super) mod servers;
