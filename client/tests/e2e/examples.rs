@@ -30,9 +30,7 @@ pub(crate) const SHORT_UNITS: u64 = 303;
 
 /// The mersenne example up to p = 1,999, a tenth of its work; the demo runs all of it.
 pub(crate) fn short_mersenne(grid: &Grid) -> PathBuf {
-    let text = mersenne();
-    let (head, _) = text.split_once(" 2003,").unwrap();
-    write_job_file(grid, &format!("{head}]"))
+    write_job_file(grid, &mersenne_below(2003))
 }
 
 /// The default attacker model for jobs with a confidence.
@@ -40,9 +38,7 @@ pub(crate) const ATTACKERS: &str = "10 % lying, 2 % colluding";
 
 /// Like [`short_mersenne`], with a confidence instead of a quorum.
 pub(crate) fn confident_mersenne(grid: &Grid, number: usize) -> PathBuf {
-    let text = mersenne();
-    let (head, _) = text.split_once(" 2003,").unwrap();
-    write_with_confidence(grid, &format!("{head}]"), number, ATTACKERS)
+    write_with_confidence(grid, &mersenne_below(2003), number, ATTACKERS)
 }
 
 /// Units of [`tiny_mersenne`].
@@ -50,9 +46,7 @@ pub(crate) const TINY_UNITS: u64 = 101;
 
 /// The first units of [`short_mersenne`], with a confidence against `attackers`.
 pub(crate) fn tiny_mersenne(grid: &Grid, number: usize, attackers: &str) -> PathBuf {
-    let text = mersenne();
-    let (head, _) = text.split_once(" 557,").unwrap();
-    write_with_confidence(grid, &format!("{head}]"), number, attackers)
+    write_with_confidence(grid, &mersenne_below(557), number, attackers)
 }
 
 /// Like [`confident_mersenne`], with half a minute of work, which is more than a worker leases at a
@@ -64,6 +58,13 @@ pub(crate) fn long_mersenne(grid: &Grid, number: usize) -> PathBuf {
     let primes: Vec<u32> = (5_000..7_000).filter(is_prime).collect();
     let text = format!("{head}values = {primes:?}");
     write_with_confidence(grid, &text, number, ATTACKERS)
+}
+
+/// The example's job file, with the exponents before the prime `end`.
+fn mersenne_below(end: u32) -> String {
+    let text = mersenne();
+    let (head, _) = text.split_once(&format!(" {end},")).unwrap();
+    format!("{head}]")
 }
 
 /// The example's job file with an absolute module path, so that it works in any folder.
