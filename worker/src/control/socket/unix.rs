@@ -51,16 +51,19 @@ struct ShortPath {
 impl ShortPath {
     fn new(folder: &Path) -> io::Result<Self> {
         let path = folder.join(NAME);
-        if path.as_os_str().len() < PATH_BYTES_MAX {
+        if fits(&path) {
             return Ok(Self { path, _link: None });
         }
-        let mut temp = tempfile::tempdir()?;
         // Batch systems and build sandboxes set a long `TMPDIR`.
-        if temp.path().join("to").join(NAME).as_os_str().len() >= PATH_BYTES_MAX {
-            temp = tempfile::tempdir_in("/tmp")?;
-        }
+        let is_short = |parent: &PathBuf| fits(&parent.join(".tmpXXXXXX/to").join(NAME));
+        let parent = Some(std::env::temp_dir()).filter(is_short).unwrap_or_else(|| "/tmp".into());
+        let temp = tempfile::tempdir_in(parent)?;
         let link = temp.path().join("to");
         std::os::unix::fs::symlink(std::path::absolute(folder)?, &link)?;
         Ok(Self { path: link.join(NAME), _link: Some(temp) })
     }
+}
+
+fn fits(socket: &Path) -> bool {
+    socket.as_os_str().len() < PATH_BYTES_MAX
 }
