@@ -55,7 +55,7 @@ impl ShortPath {
             return Ok(Self { path, _link: None });
         }
         // Batch systems and build sandboxes set a long `TMPDIR`.
-        let is_short = |parent: &PathBuf| fits(&parent.join(".tmpXXXXXX/to").join(NAME));
+        let is_short = |parent: &PathBuf| fits(&parent.join(".tmp123456/to").join(NAME));
         let parent = Some(std::env::temp_dir()).filter(is_short).unwrap_or_else(|| "/tmp".into());
         let temp = tempfile::tempdir_in(parent)?;
         let link = temp.path().join("to");
