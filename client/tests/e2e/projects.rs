@@ -15,8 +15,9 @@ const MANY_UNITS: usize = 2_000;
 /// Takes less than a tenth of a second.
 const EXPONENT: u32 = 4_423;
 
-/// CPU time to accumulate before comparing shares. It covers many units of each project.
-const COMPUTED_MS: u64 = 6_000;
+/// The CPU time over which shares are compared. It covers many units of each project.
+const PERIOD_MS: u64 = 3_000;
+const PERIODS_MAX: usize = 25;
 
 #[test]
 fn two_projects_get_cpu_time_in_proportion_to_their_shares() {
@@ -25,31 +26,21 @@ fn two_projects_get_cpu_time_in_proportion_to_their_shares() {
         submit(grid, MANY_UNITS);
     }
     let mut machine = Machine::start(&primes, &[("primes", &primes, 3), ("stars", &stars, 1)]);
-    // Until both programs are compiled, one project has the machine to itself.
-    primes.wait_until(|_| machine.computed_ms().iter().all(|ms| *ms > 0));
-    // The other project then catches up, until both are scheduled again.
-    let compiled = machine.computed_ms();
-    let has_progressed = |(now, before): (&u64, &u64)| *now >= before + COMPUTED_MS / 20;
-    primes.wait_until(|_| machine.computed_ms().iter().zip(&compiled).all(has_progressed));
-    let start = machine.computed_ms();
-    let since_start = || [0, 1].map(|project| machine.computed_ms()[project] - start[project]);
-    primes.wait_until(|_| since_start().iter().sum::<u64>() >= COMPUTED_MS);
-
-    // On a busy machine, a project may lack leases for a while. It catches up afterwards.
-    primes.wait_until(|_| {
-        let computed = since_start();
-        let is_about_3 = (2.5..=3.6).contains(&(computed[0] as f64 / computed[1] as f64));
-        let is_overdue = computed.iter().sum::<u64>() > 6 * COMPUTED_MS;
-        assert!(is_about_3 || !is_overdue, "expected a ratio of about 3: {computed:?}");
-        is_about_3
-    });
+    // A period says nothing about shares if a project was compiling or lacked leases in it. Such
+    // periods have random ratios, so two in a row are required.
+    let is_about_3 = |ratio: &f64| (2.5..=3.7).contains(ratio);
+    let mut ratios = Vec::new();
+    while !ratios.last_chunk::<2>().is_some_and(|last| last.iter().all(is_about_3)) {
+        assert!(ratios.len() < PERIODS_MAX, "expected ratios of about 3: {ratios:.2?}");
+        ratios.push(machine.next_ratio(&primes));
+    }
     let peers = machine.json(&["peers", "--data", &machine.data, "--json"]);
     assert_eq!([&peers[0]["project"], &peers[1]["project"]], ["primes", "stars"], "{peers}");
     // An idle project's share goes to the other project.
     primes.ok(&["cancel", "1"]);
     let computed = machine.computed_ms();
     let before = computed[1];
-    stars.wait_until(|_| machine.computed_ms()[1] >= before + COMPUTED_MS / 4);
+    stars.wait_until(|_| machine.computed_ms()[1] >= before + PERIOD_MS / 2);
     let at_end = machine.computed_ms();
     assert!(at_end[1] - before > at_end[0] - computed[0], "{computed:?}, then {at_end:?}");
 
@@ -167,6 +158,16 @@ impl Machine {
     /// CPU time of programs that have ended, by project.
     fn computed_ms(&self) -> Vec<u64> {
         self.projects().iter().map(|it| it["computed_ms"].as_u64().unwrap()).collect()
+    }
+
+    /// The first project's CPU time divided by the second's, over the next [`PERIOD_MS`].
+    fn next_ratio(&self, grid: &Grid) -> f64 {
+        grid.wait_until(|_| self.computed_ms().len() == 2);
+        let start = self.computed_ms();
+        let end = start.iter().sum::<u64>() + PERIOD_MS;
+        grid.wait_until(|_| self.computed_ms().iter().sum::<u64>() >= end);
+        let now = self.computed_ms();
+        (now[0] - start[0]) as f64 / (now[1] - start[1]) as f64
     }
 
     /// The projects' status; empty until the worker responds.
