@@ -31,7 +31,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use self::committer::BatchCommitter;
 use self::flush::{Durability, Flusher};
-pub(crate) use self::hub::{HostConnection, Hub};
+pub(crate) use self::hub::{HostConnection, Hub, KeySubscription};
 pub(crate) use self::mailbox::{EngineError, Envelope, Publish, Responder, pause_state, respond};
 pub(crate) use self::reader::Reader;
 use self::writer::WriteStore;

@@ -166,10 +166,15 @@ fn apply(
     cx: &mut Context<'_>,
 ) -> Result<(), StoreError> {
     for write in &writes {
-        if let Write::PutHost(host) = write
-            && cx.tracker.sync_leases(host, cx.now)
-        {
-            cx.effects.refill(host.id);
+        if let Write::PutHost(host) = write {
+            if cx.tracker.sync_leases(host, cx.now) {
+                cx.effects.refill(host.id);
+            }
+            if !host.is_active() {
+                cx.effects.access_changed(host.key);
+            }
+        } else if let Write::PutAccount(account) = write {
+            cx.effects.access_changed(account.key);
         }
     }
     if writes.is_empty() { Ok(()) } else { store.apply(writes) }

@@ -1,7 +1,8 @@
 //! Internal to Manyhands: only our own crates may use this module, and any release may change it.
 //!
-//! It gives the usual terms to released names that cannot be changed.
+//! It has the [`access`] table, and gives the usual terms to released names that cannot be changed.
 
+pub mod access;
 mod constants;
 mod engine;
 mod rows;

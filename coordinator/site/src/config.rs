@@ -32,6 +32,7 @@ pub struct RawSiteConfig {
     program: Option<String>,
     browsers: Browsers,
     downloads: Downloads,
+    sign_in: bool,
 }
 
 /// Whether visitors can compute in their browser, and how far they are trusted.
@@ -92,6 +93,8 @@ pub struct SiteConfig {
     pub downloads: Downloads,
     /// Whether visitors can compute in their browser.
     pub browsers: Browsers,
+    /// Whether only those who are signed in may see any page.
+    pub sign_in: bool,
 }
 
 impl SiteConfig {
@@ -140,6 +143,7 @@ impl RawSiteConfig {
             program: self.program,
             downloads: self.downloads,
             browsers: self.browsers,
+            sign_in: self.sign_in,
         }
     }
 }

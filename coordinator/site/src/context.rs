@@ -15,7 +15,7 @@ use manyhands_core::account::Account;
 use manyhands_core::base::id::VolunteerId;
 use manyhands_core::base::key::Key;
 use manyhands_core::base::text::is_control;
-use manyhands_core::internal::AdminRole;
+use manyhands_core::internal::access::{Caller, Grant, Object, Rule, rules};
 use manyhands_core::store::Store as _;
 use manyhands_net::link::Proof;
 use manyhands_proto::identity::PublicKey;
@@ -43,6 +43,10 @@ pub(crate) struct Context {
     pub(crate) site: Arc<SiteState>,
     pub(crate) language: Arc<Language>,
     pub(crate) user: Option<User>,
+    /// The permissions of the user, or of an anonymous visitor.
+    caller: Caller,
+    /// The route's rule, once the request is authorised.
+    rule: Option<&'static Rule>,
     pub(crate) head: Parts,
     /// The value of [`SiteState::version`] before the request read any data.
     pub(crate) version: u64,
@@ -52,14 +56,21 @@ pub(crate) struct Context {
     body: Mutex<Body>,
 }
 
-/// A signed-in user, with their current permissions.
+/// A signed-in user.
 pub(crate) struct User {
     pub(crate) key: PublicKey,
     pub(crate) account: Option<Account>,
-    /// If the key is a host's: its owner and its nickname.
-    pub(crate) host: Option<(VolunteerId, String)>,
-    /// Whether the key is a browser tab's, which was admitted without an invite.
-    pub(crate) is_tab: bool,
+    /// The scientist's name, or else the host's nickname.
+    pub(crate) name: String,
+    caller: Caller,
+}
+
+impl User {
+    /// The page to show after signing in.
+    pub(crate) fn landing_page(&self) -> &'static str {
+        let pages = [(rules::VIEW_GRID, "/operate"), (rules::SUBMIT, "/jobs?of=me")];
+        pages.into_iter().find(|(rule, _)| self.caller.may(rule)).map_or("/me", |(_, page)| page)
+    }
 }
 
 impl Context {
@@ -70,19 +81,36 @@ impl Context {
         let version = *site.version.borrow();
         let language = Arc::default();
         let body = body.into();
-        let mut cx = Self { site, language, user: None, head, version, from, fields, body };
+        let caller = Caller::anonymous(!site.config.sign_in);
+        let mut cx = Self {
+            site,
+            language,
+            user: None,
+            caller,
+            rule: None,
+            head,
+            version,
+            from,
+            fields,
+            body,
+        };
         let accepted =
             [cx.field("lang"), cx.cookie("lang"), cx.header("accept-language")].join(",");
         cx.language = cx.site.languages.choose(&accepted);
         cx
     }
 
-    /// Looks up the session, and reads the form and the path parameters.
-    pub(crate) async fn load(&mut self) -> Result<(), Status> {
+    /// Looks up the session, authorises the route, and reads the form and the path parameters.
+    pub(crate) async fn load(&mut self, route: &str) -> Result<Grant, Status> {
         let holder = self.site.sessions.holder(Kind::Session, self.cookie("session"), clock::now());
         if let Some(key) = holder.await? {
             self.user = self.find_user(key).await?;
         }
+        if let Some(user) = &self.user {
+            self.caller = user.caller.clone();
+        }
+        let grant = self.authorise(route)?;
+        self.rule = Some(grant.rule());
         if self.header("content-type").starts_with("application/x-www-form-urlencoded") {
             let form = timeout(FORM_TIMEOUT, to_bytes(self.take_body(), FORM_BYTES_MAX)).await;
             let Ok(Ok(form)) = form else {
@@ -93,24 +121,23 @@ impl Context {
         }
         let path = RawPathParams::from_request_parts(&mut self.head, &()).await;
         self.fields.extend(path.iter().flatten().map(|(name, value)| (name.into(), value.into())));
-        Ok(())
+        Ok(grant)
     }
 
     /// Returns `None` if the key is unknown, revoked or erased.
     pub(crate) async fn find_user(&self, key: PublicKey) -> Result<Option<User>, Status> {
         let id = Key(*key.as_bytes());
-        let rows = self.site.read_store(move |db| Ok((db.account(&id)?, db.host_by_key(&id)?)));
-        let (account, host) = rows.await?;
-        let account = match account {
-            Some(account) if key == self.site.info.identity.public_key() => {
-                Some(Account { rank: Some(AdminRole::OWNER), ..account })
-            }
-            other => other.filter(|account| !account.is_revoked()),
-        };
-        let host = host.filter(|host| !host.is_forgotten() && host.revoked.is_none());
-        let is_tab = host.as_ref().is_some_and(|host| host.capabilities.is_browser());
-        let host = host.map(|host| (host.owner(), host.nickname));
-        Ok((account.is_some() || host.is_some()).then_some(User { key, account, host, is_tab }))
+        let coordinator = Key(*self.site.info.identity.public_key().as_bytes());
+        let anonymous = Caller::anonymous(!self.site.config.sign_in);
+        let now = self.site.grid.engine_time();
+        let rows = self.site.read_store(move |db| {
+            Ok((anonymous.load(db, id, coordinator, now)?, db.account(&id)?, db.host_by_key(&id)?))
+        });
+        let (caller, account, host) = rows.await?;
+        let account = account.filter(|_| caller.may(rules::SUBMIT));
+        let nickname = host.filter(|_| caller.may(rules::MANAGE_ACCOUNT)).map(|host| host.nickname);
+        let name = account.as_ref().map(|account| account.name.clone()).or(nickname);
+        Ok(name.map(|name| User { key, account, name, caller }))
     }
 
     /// Translates a string into the visitor's language.
@@ -211,25 +238,34 @@ impl Context {
     }
 
     pub(crate) fn volunteer(&self) -> Option<VolunteerId> {
-        Some(self.user.as_ref()?.host.as_ref()?.0)
-    }
-
-    /// Whether the user is signed in with a key that was admitted to the grid.
-    pub(crate) fn is_member(&self) -> bool {
-        self.user.as_ref().is_some_and(|user| !user.is_tab)
+        self.caller.account()
     }
 
     pub(crate) fn require_volunteer(&self) -> Result<VolunteerId, Status> {
         self.volunteer().ok_or_else(|| self.forbidden())
     }
 
-    /// Whether the user has this administrative role or a higher one.
-    pub(crate) fn has_rank(&self, rank: AdminRole) -> bool {
-        self.account().and_then(|account| account.role()) >= Some(rank)
+    /// Whether a rule allows the user anything. Pages use this to decide what to show.
+    pub(crate) fn may(&self, rule: &Rule) -> bool {
+        self.caller.may(rule)
+    }
+
+    /// Whether a rule allows the user this object.
+    pub(crate) fn may_use(&self, rule: &Rule, object: Object<'_>) -> bool {
+        self.caller.check(rule, object).is_ok()
+    }
+
+    /// Checks an object that the request names, by the route's rule.
+    pub(crate) fn check(&self, object: Object<'_>) -> Result<(), Status> {
+        self.require(self.rule.is_some_and(|rule| self.may_use(rule, object)))
     }
 
     pub(crate) fn require(&self, is_allowed: bool) -> Result<(), Status> {
         if is_allowed { Ok(()) } else { Err(self.forbidden()) }
+    }
+
+    fn authorise(&self, request: &str) -> Result<Grant, Status> {
+        self.caller.clone().request(request).map_err(|_denial| self.forbidden())
     }
 
     pub(crate) fn key(&self) -> Result<PublicKey, Status> {
@@ -240,16 +276,17 @@ impl Context {
         Ok(Key(*self.key()?.as_bytes()))
     }
 
-    /// Builds a gRPC request that is authenticated with the session's key.
-    pub(crate) fn request<T>(&self, message: T) -> Result<tonic::Request<T>, Status> {
+    /// Authorises a call of a gRPC `method`, such as `Jobs/Why`, with the session's key.
+    pub(crate) fn request<T>(&self, method: &str, message: T) -> Result<tonic::Request<T>, Status> {
         let mut request = tonic::Request::new(message);
+        request.extensions_mut().insert(self.authorise(method)?);
         request.extensions_mut().insert(Proof::Tls { key: self.key()?, addr: self.from });
         Ok(request)
     }
 
     /// The explanation that `manyhands why` would give this user.
     pub(crate) async fn explain(&self, subject: About) -> Result<String, Status> {
-        let request = self.request(WhyRequest { about: Some(subject) })?;
+        let request = self.request("Jobs/Why", WhyRequest { about: Some(subject) })?;
         Ok(self.site.grid.jobs().why(request).await?.into_inner().sentence)
     }
 }

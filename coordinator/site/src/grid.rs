@@ -10,6 +10,7 @@ use manyhands_core::api::command::Command;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::internal::access::Grant;
 use manyhands_core::job::Job;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_core::job::private::JobSecret;
@@ -51,6 +52,11 @@ pub trait Grid: Send + Sync {
     fn jobs(&self) -> &JobsService;
     /// The `Admin` service, called in-process.
     fn admin(&self) -> &dyn Admin;
+    /// Ends a download with an error when its user loses a permission.
+    #[doc(hidden)]
+    fn guard(&self, _grant: Grant, body: StatusStream<Bytes>) -> StatusStream<Bytes> {
+        body
+    }
     /// Runs a query on a connection that workers do not share.
     async fn read_store(&self, query: StoreQuery) -> Result<(), Status>;
     /// Reads and decodes a stored manifest.

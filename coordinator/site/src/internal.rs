@@ -3,6 +3,7 @@
 //! It gives the usual terms to released names that cannot be changed.
 
 use crate::grid::UploadedJob;
+pub use crate::routes::route_names;
 
 impl UploadedJob {
     /// Warnings about likely mistakes in the job file.

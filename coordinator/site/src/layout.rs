@@ -3,7 +3,7 @@
 use axum::response::{Html, IntoResponse as _, Redirect, Response};
 use http::StatusCode;
 use http::header::CACHE_CONTROL;
-use manyhands_core::internal::AdminRole;
+use manyhands_core::internal::access::rules;
 use maud::{DOCTYPE, Markup, html};
 use tonic::{Code, Status};
 
@@ -17,7 +17,7 @@ pub(crate) fn page(cx: &Context, title: &str, content: &Markup) -> Response {
         a.skip href="#content" { (cx.t("Skip to the content")) }
         header {
             a.brand href="/" {
-                @if let Some(logo) = cx.site.content.logo() {
+                @if let Some(logo) = cx.site.content.logo().filter(|_| cx.may(rules::VISIT)) {
                     img src={ "/files/" (logo) } alt="" height="40";
                 }
                 bdi { (cx.site.config.name) }
@@ -76,15 +76,16 @@ pub(crate) fn tagline(cx: &Context) -> &str {
 
 /// Links to the pages that this visitor may open.
 fn navigation(cx: &Context) -> Markup {
+    let may_visit = cx.may(rules::VISIT);
     let links = [
-        ("join", cx.t("Join"), true),
-        ("jobs", cx.t("Jobs"), true),
-        ("volunteers", cx.t("Volunteers"), true),
-        ("teams", cx.t("Teams"), true),
-        ("news", cx.t("News"), true),
-        ("me", cx.t("My page"), cx.volunteer().is_some()),
-        ("submit", cx.t("Submit"), cx.account().is_some()),
-        ("operate", cx.t("Admin"), cx.has_rank(AdminRole::VIEWER)),
+        ("join", cx.t("Join"), may_visit),
+        ("jobs", cx.t("Jobs"), may_visit),
+        ("volunteers", cx.t("Volunteers"), may_visit),
+        ("teams", cx.t("Teams"), may_visit),
+        ("news", cx.t("News"), may_visit),
+        ("me", cx.t("My page"), cx.may(rules::MANAGE_ACCOUNT)),
+        ("submit", cx.t("Submit"), cx.may(rules::SUBMIT)),
+        ("operate", cx.t("Admin"), cx.may(rules::VIEW_GRID)),
         ("login", cx.t("Sign in"), cx.user.is_none()),
     ];
     let current = cx.head.uri.path().split('/').nth(1);

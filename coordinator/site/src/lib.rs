@@ -2,8 +2,8 @@
 //! who are signed in.
 //!
 //! Pages are rendered on the server and work without JavaScript. They load nothing from other
-//! origins, and escape all user-supplied text. A page changes the grid only by calling a gRPC
-//! service with the user's key, so permissions are checked there.
+//! origins, and escape all user-supplied text. The core's access table decides who may open a
+//! route, and who may make the gRPC calls through which a page changes the grid.
 //!
 //! ```text
 //! server ─► guard ─► routes ─► context ─► pages ─► layout, widgets, chart, download

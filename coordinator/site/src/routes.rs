@@ -1,12 +1,15 @@
-//! The route table.
+//! The route table. A route answers only if the core's access table allows it.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use axum::body::{Body, HttpBody as _};
 use axum::extract::Request;
 use axum::routing::{MethodFilter, MethodRouter, on};
 use axum::{Extension, Router, middleware};
+use futures_util::TryStreamExt as _;
 use futures_util::future::BoxFuture;
+use tonic::Status;
 
 use crate::guard::Guard;
 use crate::pages::job::{actions, archive, page, results};
@@ -20,13 +23,26 @@ use crate::{Context, PageResult, SiteState, guard, layout};
 /// Handlers share one type, so that the routing code is compiled only once.
 type Handler = for<'a> fn(&'a Context) -> BoxFuture<'a, PageResult>;
 
+struct Route {
+    /// Its name in the access table, such as `GET /jobs`.
+    name: &'static str,
+    method: MethodFilter,
+    path: &'static str,
+    page: Handler,
+}
+
 macro_rules! routes {
     ($($method:ident $path:literal $page:path;)*) => {
-        &[$((MethodFilter::$method, $path, |cx| Box::pin($page(cx)))),*]
+        &[$(Route {
+            name: concat!(stringify!($method), " ", $path),
+            method: MethodFilter::$method,
+            path: $path,
+            page: |cx| Box::pin($page(cx)),
+        }),*]
     };
 }
 
-const ROUTES: &[(MethodFilter, &str, Handler)] = routes! {
+const ROUTES: &[Route] = routes! {
     GET "/" home::page;
     GET "/join" join::page;
     GET "/compute" compute::page;
@@ -88,24 +104,44 @@ const ROUTES: &[(MethodFilter, &str, Handler)] = routes! {
     GET "/operate/log" history::audit_log;
 };
 
-pub(crate) fn router(site: &Arc<SiteState>) -> Router {
-    let mut router = Router::new();
-    for (method, path, page) in ROUTES {
-        router = router.route(path, route(Arc::clone(site), *method, *page));
-    }
-    let fallback =
-        route(Arc::clone(site), MethodFilter::GET, |cx| Box::pin(async { Err(cx.not_found()) }));
-    let layer = middleware::from_fn_with_state(Guard::new(&site.address), guard::check_request);
-    router.fallback_service(fallback).layer(layer)
+/// Answers the paths that no route has, as a static file's route does for unknown names.
+const FALLBACK: Route = Route {
+    name: "GET /{name}",
+    method: MethodFilter::GET,
+    path: "",
+    page: |cx| Box::pin(async { Err(cx.not_found()) }),
+};
+
+/// The names of all routes, such as `GET /jobs`.
+pub fn route_names() -> impl Iterator<Item = &'static str> {
+    ROUTES.iter().map(|route| route.name)
 }
 
-fn route(site: Arc<SiteState>, method: MethodFilter, page: Handler) -> MethodRouter {
-    on(method, move |Extension(from): Extension<SocketAddr>, request: Request| async move {
+pub(crate) fn router(site: &Arc<SiteState>) -> Router {
+    let mut router = Router::new();
+    for route in ROUTES {
+        router = router.route(route.path, service(Arc::clone(site), route));
+    }
+    let layer = middleware::from_fn_with_state(Guard::new(&site.address), guard::check_request);
+    router.fallback_service(service(Arc::clone(site), &FALLBACK)).layer(layer)
+}
+
+fn service(site: Arc<SiteState>, route: &'static Route) -> MethodRouter {
+    on(route.method, move |Extension(from): Extension<SocketAddr>, request: Request| async move {
         let mut cx = Context::new(site, from, request);
-        let response = match cx.load().await {
-            Ok(()) => page(&cx).await,
-            Err(status) => Err(status),
-        };
-        response.unwrap_or_else(|status| layout::error_page(&cx, &status))
+        respond(&mut cx, route).await.unwrap_or_else(|status| layout::error_page(&cx, &status))
     })
+}
+
+async fn respond(cx: &mut Context, route: &Route) -> PageResult {
+    let grant = cx.load(route.name).await?;
+    let response = (route.page)(cx).await?;
+    if cx.user.is_none() || response.body().size_hint().exact().is_some() {
+        return Ok(response);
+    }
+    // A download may outlast its user's permission.
+    Ok(response.map(|body| {
+        let chunks = body.into_data_stream().map_err(|error| Status::from_error(error.into()));
+        Body::from_stream(cx.site.grid.guard(grant, Box::pin(chunks)))
+    }))
 }

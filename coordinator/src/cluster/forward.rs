@@ -140,10 +140,9 @@ impl Forwarder {
                 None => respond(responder, Err(EngineError::InDoubt)),
             }
         }
-        let Node { hub, callers, reader, .. } = &*self.node;
+        let Node { hub, reader, .. } = &*self.node;
         remote_hosts.retain(|host| !self.connected.contains_key(host));
         hub.resynchronise(remote_hosts);
-        callers.invalidate_all();
         let assigned = reader.read(|store| store.called_hosts()).await.unwrap_or_default();
         hub.publish(assigned.into_iter().map(|host| PromptEffect { host }).collect());
     }
@@ -194,7 +193,7 @@ impl Forwarder {
             }
             HostsDisconnected(hosts) => node.hub.disconnected_remotely(&hosts),
             FromLeader::Paused(is_paused) => node.is_paused.store(is_paused, Ordering::Relaxed),
-            FromLeader::Revoked => node.callers.invalidate_all(),
+            FromLeader::Revoked => {}
         }
         Some(())
     }

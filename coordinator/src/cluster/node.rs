@@ -9,7 +9,6 @@ use manyhands_proto::identity::Identity;
 use manyhands_store::postgres::DatabaseUrl;
 use tokio_util::sync::CancellationToken;
 
-use crate::auth::Callers;
 use crate::engine::{Hub, Reader};
 use crate::metrics::SharedMetrics;
 
@@ -23,7 +22,6 @@ pub(crate) struct Node {
     pub(crate) settings: Settings,
     pub(crate) hub: Arc<Hub>,
     pub(crate) reader: Reader,
-    pub(crate) callers: Arc<Callers>,
     pub(crate) metrics: SharedMetrics,
     pub(crate) is_paused: Arc<AtomicBool>,
     /// Cancelled when this coordinator is about to stop.

@@ -225,9 +225,6 @@ impl Term {
             self.is_paused.store(is_paused, Ordering::SeqCst);
             self.broadcaster.broadcast(None, FromLeader::Paused(is_paused));
         }
-        if matches!(reply, Reply::Revoked | Reply::Forgotten { .. }) {
-            self.broadcaster.broadcast(None, FromLeader::Revoked);
-        }
         Some(FromLeader::Reply(reply))
     }
 

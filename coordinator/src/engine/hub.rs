@@ -4,18 +4,22 @@
 //! repeats its lease request, and a watcher reads the job again.
 
 mod connection;
+mod keys;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
 pub(crate) use connection::HostConnection;
+pub(crate) use keys::KeySubscription;
 use manyhands_core::api::effect::Effect;
 use manyhands_core::base::id::{HostId, JobId};
+use manyhands_core::base::key::Key;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::internal::{CloseStreamEffect, PromptEffect, RecallEffect};
 use tokio::sync::{broadcast, oneshot, watch};
 
 use self::connection::{HostConnections, HubFull};
+use self::keys::KeySubscribers;
 use super::mailbox::Publish;
 use crate::sync::lock;
 
@@ -25,6 +29,7 @@ pub(crate) struct Hub {
     /// Hosts that are connected to other coordinators of the cluster.
     remote_hosts: Mutex<BTreeSet<HostId>>,
     watched: Mutex<BTreeMap<JobId, watch::Sender<()>>>,
+    keys: Arc<Mutex<KeySubscribers>>,
     deadline: watch::Sender<Option<Timestamp>>,
     ended: broadcast::Sender<JobId>,
 }
@@ -38,6 +43,7 @@ impl Hub {
             connections: Arc::new(Mutex::new(HostConnections::new(hosts_max))),
             remote_hosts: Mutex::default(),
             watched: Mutex::default(),
+            keys: Arc::default(),
             deadline: watch::Sender::new(None),
             ended: broadcast::Sender::new(ENDED_BUFFER),
         })
@@ -83,10 +89,11 @@ impl Hub {
         }
     }
 
-    /// Makes every host repeat its lease request and every watcher reread its job, after effects
-    /// may have been missed.
+    /// Makes every host repeat its lease request, every watcher reread its job, and every stream
+    /// check its caller, after effects may have been missed.
     pub(crate) fn resynchronise(&self, remote_hosts: Vec<HostId>) {
         *lock(&self.remote_hosts) = remote_hosts.into_iter().collect();
+        lock(&self.keys).notify_all();
         lock(&self.connections).refill_all();
         lock(&self.watched).values().for_each(|watchers| watchers.send_replace(()));
     }
@@ -96,6 +103,11 @@ impl Hub {
         let mut watched = lock(&self.watched);
         watched.retain(|_, watchers| watchers.receiver_count() > 0);
         watched.entry(job).or_insert_with(|| watch::Sender::new(())).subscribe()
+    }
+
+    /// Subscribes to changes of a key's permissions.
+    pub(crate) fn watch_key(&self, key: Option<Key>) -> KeySubscription {
+        KeySubscription::register(&self.keys, key)
     }
 
     /// Subscribes to the ids of jobs that end.
@@ -142,7 +154,9 @@ impl Publish for Hub {
                 Effect::Abort { host, replicas } => hosts().abort(host, replicas),
                 RecallEffect { host, replicas } => hosts().recall(host, replicas),
                 Effect::JobChanged { job } => self.job_changed(job),
-                CloseStreamEffect { host } => hosts().dismiss(host),
+                Effect::AccessChanged { key } => lock(&self.keys).notify(key),
+                // It always comes with a change of access.
+                CloseStreamEffect { .. } => {}
                 // The event log and the committer handle these.
                 Effect::Suspended { .. } | Effect::Assimilate { .. } => {}
                 // There may be no subscribers.

@@ -1,5 +1,8 @@
 //! The gRPC services. They decode requests, call the engine and encode replies, and decide nothing.
+//!
+//! A call arrives only if the access table allows it. Its handler checks the objects that it names.
 
+mod access;
 mod admin;
 mod blobs;
 mod cluster;

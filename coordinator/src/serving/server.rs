@@ -16,7 +16,7 @@ use tokio::task::{JoinSet, spawn_blocking};
 use tonic::service::Routes;
 
 use super::error::RunError;
-use super::middleware::{limit_rate, limit_time, shed_load, trace_calls};
+use super::middleware::{authorise, limit_rate, limit_time, shed_load, trace_calls};
 use super::site::{JobReader, SiteServer};
 use super::{monitor, rpc};
 use crate::cluster;
@@ -194,7 +194,8 @@ fn spawn_background_tasks(
 fn services(shared: &Arc<Shared>) -> Result<Services, RunError> {
     let limits = &shared.config.limits;
     let concurrency = usize::try_from(limits.requests_max).unwrap_or(usize::MAX);
-    let timed = limit_time(Services::new(routes(shared)?), limits.request_time);
+    let authorised = authorise(Services::new(routes(shared)?), Arc::clone(&shared.callers));
+    let timed = limit_time(authorised, limits.request_time);
     let rated = limit_rate(timed, limits.requests_per_s, limits.requests_burst);
     Ok(trace_calls(shed_load(rated, concurrency), Arc::clone(&shared.metrics)))
 }

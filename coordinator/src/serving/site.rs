@@ -6,11 +6,13 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
+use futures_util::StreamExt as _;
 use futures_util::future::BoxFuture;
 use manyhands_core::api::command::Command;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::internal::access::Grant;
 use manyhands_core::job::Job;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_core::job::private::JobSecret;
@@ -89,6 +91,10 @@ impl Grid for Adapter {
 
     fn admin(&self) -> &dyn v1::admin_server::Admin {
         &self.admin
+    }
+
+    fn guard(&self, grant: Grant, body: StatusStream<Bytes>) -> StatusStream<Bytes> {
+        Box::pin(self.shared.callers.watch(grant).guard(body).map(|chunk| chunk?))
     }
 
     async fn read_store(&self, query: StoreQuery) -> Result<(), Status> {

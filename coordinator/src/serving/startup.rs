@@ -91,8 +91,8 @@ async fn open(config: Config) -> Result<Coordinator, RunError> {
     let invite = invite(&config, address, key)?;
     let hosts_max = usize::try_from(config.limits.hosts_max).unwrap_or(usize::MAX);
     let local = LocalState::new(hosts_max);
-    let (engine, reader, callers, cluster, backend) = match (store, database.url()) {
-        (Some(store), _) => local.start_engine(&config, store, &database, key)?,
+    let (engine, reader, cluster, backend) = match (store, database.url()) {
+        (Some(store), _) => local.start_engine(&config, store, &database)?,
         (None, url) => {
             local.join_cluster(&config, url.ok_or(RunError::Engine)?, &identity, address)?
         }
@@ -109,6 +109,7 @@ async fn open(config: Config) -> Result<Coordinator, RunError> {
     let origin = has_swarm.then(|| Origin::new(&identity, peers.tracker(), blobs.clone(), percent));
     let LocalState { hub, metrics, is_paused, draining } = local;
     let shared = Arc::new(Shared {
+        callers: Callers::new(&config, key, &reader, &hub),
         remote: RemoteControl::new(&sessions),
         sessions,
         uploads: UploadBudgets::new(config.uploads.daily),
@@ -123,7 +124,6 @@ async fn open(config: Config) -> Result<Coordinator, RunError> {
         blobs,
         secrets,
         repairs: Repairs::default(),
-        callers,
         peers,
         origin,
         community,
@@ -159,7 +159,7 @@ struct LocalState {
     draining: CancellationToken,
 }
 
-type EngineParts = (EngineHandle, Reader, Arc<Callers>, Option<Cluster>, Backend);
+type EngineParts = (EngineHandle, Reader, Option<Cluster>, Backend);
 
 impl LocalState {
     fn new(hosts_max: usize) -> Self {
@@ -172,14 +172,12 @@ impl LocalState {
         config: &Config,
         store: SqliteStore,
         database: &Database,
-        key: PublicKey,
     ) -> Result<EngineParts, RunError> {
         let engine = Engine::new(settings(config), clock::entropy_seed()?);
         let (engine, thread) =
             EngineHandle::open(engine, store, &self.hub, Arc::clone(&self.metrics))?;
         let reader = engine.reader(database.reader()?).map_err(OpenEngineError::Thread)?;
-        let callers = Arc::new(Callers::new(key, reader.clone()));
-        Ok((engine, reader, callers, None, Backend::Engine(thread)))
+        Ok((engine, reader, None, Backend::Engine(thread)))
     }
 
     fn join_cluster(
@@ -190,7 +188,6 @@ impl LocalState {
         bound: SocketAddr,
     ) -> Result<EngineParts, RunError> {
         let reader = Reader::postgres(url).map_err(OpenEngineError::Thread)?;
-        let callers = Arc::new(Callers::new(identity.public_key(), reader.clone()));
         let (cluster, engine, tasks) = Cluster::join(Node {
             database: url.clone(),
             address: advertised(config, url, bound)?.to_string(),
@@ -199,13 +196,12 @@ impl LocalState {
             settings: settings(config),
             hub: Arc::clone(&self.hub),
             reader: reader.clone(),
-            callers: Arc::clone(&callers),
             metrics: Arc::clone(&self.metrics),
             is_paused: Arc::clone(&self.is_paused),
             draining: self.draining.clone(),
             drain: config.drain,
         });
-        Ok((engine, reader, callers, Some(cluster), Backend::Cluster(tasks)))
+        Ok((engine, reader, Some(cluster), Backend::Cluster(tasks)))
     }
 }
 

@@ -2,6 +2,7 @@
 
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::access::Denial;
 use manyhands_core::internal::{
     CommitmentMismatch, HostNotTrusted, QuotaExceeded, RequirementNotMet, SelfAssignmentDisabled,
     StateMismatch,
@@ -14,6 +15,7 @@ use manyhands_swarm::internal::BlobRemoved;
 use tonic::{Code, Status};
 
 use super::origin::OriginError;
+use crate::auth::AccessError;
 use crate::storage::blobs::BlobError;
 
 pub(crate) fn refused(refusal: &Refusal) -> Status {
@@ -80,6 +82,28 @@ fn code(refusal: &Refusal) -> Code {
         | Refusal::Output { .. }
         | Refusal::OutputTwice { .. } => Code::InvalidArgument,
         Refusal::TooManyJobs { .. } | QuotaExceeded(_) => Code::ResourceExhausted,
+    }
+}
+
+#[expect(clippy::needless_pass_by_value, reason = "passed to `map_err`")]
+pub(crate) fn denied(denial: Denial) -> Status {
+    let code = match &denial {
+        Denial::Refused(refusal) => return refused(refusal),
+        Denial::NotEnrolled => Code::FailedPrecondition,
+        // Clients take this code to mean that the coordinator is older than they are.
+        Denial::NoRule => Code::Unimplemented,
+        Denial::NotMember | Denial::NeedsRole(_) | Denial::Forbidden(_) => Code::PermissionDenied,
+    };
+    Status::new(code, denial.to_string())
+}
+
+impl From<AccessError> for Status {
+    fn from(error: AccessError) -> Self {
+        match error {
+            AccessError::Denied(denial) => denied(denial),
+            AccessError::Changed => Self::unavailable(error.to_string()),
+            AccessError::Engine(error) => error.into(),
+        }
     }
 }
 

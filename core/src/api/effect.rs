@@ -1,6 +1,7 @@
 //! Side effects that the engine's driver performs after a commit.
 
 use crate::base::id::{HostId, JobId, ReplicaId, UnitId};
+use crate::base::key::Key;
 use crate::base::time::Timestamp;
 
 /// An idempotent action to perform after the commit. An effect that is lost in a crash is either
@@ -68,4 +69,10 @@ pub enum Effect {
     },
     /// Send `Command::Expire` at this time, in addition to any that is already scheduled.
     ExpireAt(Timestamp),
+    /// Check the open streams of a key again, since it may have lost a permission. A crash closes
+    /// them anyway.
+    AccessChanged {
+        /// A host's or scientist's key.
+        key: Key,
+    },
 }

@@ -6,8 +6,9 @@ use crate::base::digest::Digest;
 use crate::base::id::{HostId, JobId, ReplicaId, UnitId};
 use crate::base::key::Key;
 use crate::base::plural::units;
-use crate::base::time::Span;
+use crate::base::time::{Span, Timestamp};
 use crate::host::linked::LINKED_MAX;
+use crate::host::{Host, HostState};
 use crate::job::requirement::{Kind, Misfit};
 use crate::unit::replica::OutputError;
 
@@ -284,6 +285,27 @@ pub enum Refusal {
         /// The host that was banned.
         banned: HostId,
     },
+}
+
+impl Refusal {
+    /// Why a host gets no work, unless it is [active](Host::is_active).
+    pub(crate) fn of_host(host: &Host, now: Timestamp) -> Option<Self> {
+        if host.is_forgotten() {
+            return Some(Self::HostForgotten(host.id));
+        }
+        if let Some(revoked) = &host.revoked {
+            return Some(Self::HostRevoked { host: host.id, reason: revoked.reason.clone() });
+        }
+        match host.state {
+            HostState::Active => {
+                host.banned_sibling().map(|banned| Self::AccountBanned { host: host.id, banned })
+            }
+            HostState::Suspended { until, .. } => {
+                let rest = until.map(|until| until.since(now));
+                Some(Self::HostSuspended { host: host.id, invalid: host.counters.invalid, rest })
+            }
+        }
+    }
 }
 
 /// The reason why an account cannot grow.

@@ -89,7 +89,8 @@ impl Preview {
             let (mut job, mut preview) =
                 (submit.row(JobId(u64::MAX), Timestamp(0)), StagePreview::default());
             for source in &submit.options.sources {
-                existing.extend(store.job(*source)?.map(|job| (job.manifest, job)));
+                let own = store.job(*source)?.filter(|job| job.submitter == submit.submitter);
+                existing.extend(own.map(|job| (job.manifest, job)));
             }
             if submit.options.reuse != ReuseMode::Fresh {
                 let same = store.job_of(&submit.submitter, &submit.digest)?;

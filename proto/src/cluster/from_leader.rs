@@ -19,6 +19,6 @@ pub enum FromLeader {
     Went(Vec<HostId>),
     /// Whether the operator has paused the grid.
     Paused(bool),
-    /// A caller's access was revoked or its data erased, so cached permissions are stale.
+    /// No longer sent: [`Effect::AccessChanged`] names the key.
     Revoked,
 }

@@ -187,6 +187,7 @@ layouts! {
             WorkReady { job, count }, Turn { host }, Refill { host }, Assimilate { units },
             Abort { host, replicas }, CallBack { host, replicas }, Dismiss { host },
             Suspended { host, until }, JobChanged { job }, JobEnded { job }, ExpireAt(a),
+            AccessChanged { key },
         }
         Refusal {
             UnknownHost(a), UnknownJob(a), Deleted(a), NotEnded(a), Ended(a),

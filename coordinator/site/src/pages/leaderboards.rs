@@ -1,6 +1,6 @@
 //! The leaderboards of volunteers, of teams, and of one team's members.
 
-use manyhands_core::internal::AdminRole;
+use manyhands_core::internal::access::rules;
 use maud::{Markup, html};
 
 use crate::community::totals::{PAGE_SIZE, Period};
@@ -73,7 +73,7 @@ async fn members(cx: &Context, team: Option<&str>) -> PageResult {
         @if team.is_some() && cx.volunteer().is_some() { form method="post" action="/me" {
             button.main name="team" value=(title) { (cx.t("Join this team")) }
         } }
-        @if team.is_some() && cx.has_rank(AdminRole::OPERATOR) {
+        @if team.is_some() && cx.may(rules::OPERATE) {
             @let warning = cx.t("The team's members keep their credit.");
             (confirm_form("dissolve", cx.t("Dissolve the team"), warning, &html! {}))
         }
@@ -83,7 +83,6 @@ async fn members(cx: &Context, team: Option<&str>) -> PageResult {
 
 /// Lets an operator remove a team with an unacceptable name.
 pub(crate) async fn dissolve_team(cx: &Context) -> PageResult {
-    cx.require(cx.has_rank(AdminRole::OPERATOR))?;
     let by = cx.key()?;
     let team = cx.line("team")?;
     cx.site.community.write(move |db| profiles::dissolve_team(db, &team)).await?;

@@ -8,7 +8,6 @@ use tokio::runtime::Handle;
 use crate::{Context, PageResult, download};
 
 pub(crate) async fn download(cx: &Context) -> PageResult {
-    cx.require(cx.is_member())?;
     let head = cx.site.read_store(|store| store.ledger_head()).await?;
     download::generate(cx, "ledger.jsonl", move |site, out| {
         let mut write_line = |text: Vec<u8>| out.write_all(&text).and_then(|()| writeln!(out));

@@ -32,9 +32,8 @@ pub(crate) async fn instructions(cx: &Context) -> PageResult {
 pub(crate) async fn confirm(cx: &Context) -> PageResult {
     let key = cx.site.sessions.holder(Kind::Ticket, cx.field("ticket"), clock::now()).await?;
     let user = ticket_user(cx, key).await?;
-    let name = user.account.map(|account| account.name).or_else(|| Some(user.host?.1));
     let content = html! {
-        h1 { (cx.t("Sign in as")) " " bdi { (name.unwrap_or_default()) } }
+        h1 { (cx.t("Sign in as")) " " bdi { (user.name) } }
         p { (cx.t("Continue only if you requested this link yourself just now.")) }
         form method="post" { button.main autofocus { (cx.t("Sign in")) } }
     };
@@ -72,12 +71,7 @@ async fn start_session(cx: &Context, user: User) -> PageResult {
     let now = clock::now();
     sessions.take(Kind::Session, cx.cookie("session"), now).await?;
     let session = sessions.issue(Kind::Session, user.key, now).await?;
-    let landing_page = match user.account.map(|account| account.role()) {
-        Some(Some(_rank)) => "/operate",
-        Some(None) => "/jobs?of=me",
-        None => "/me",
-    };
-    Ok((cx.set_cookie("session", &session), Redirect::to(landing_page)).into_response())
+    Ok((cx.set_cookie("session", &session), Redirect::to(user.landing_page())).into_response())
 }
 
 pub(crate) async fn sign_out(cx: &Context) -> PageResult {

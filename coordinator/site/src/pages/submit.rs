@@ -33,7 +33,6 @@ const TIME_MAX: Duration = Duration::from_secs(3_600);
 const STALL_MAX: Duration = Duration::from_secs(60);
 
 pub(crate) async fn page(cx: &Context) -> PageResult {
-    cx.require(cx.account().is_some())?;
     Ok(layout::page(cx, cx.t("Submit a job"), &content(cx, None)))
 }
 
@@ -64,7 +63,6 @@ fn limits_text(cx: &Context) -> String {
 }
 
 pub(crate) async fn handle_upload(cx: &Context) -> PageResult {
-    cx.require(cx.account().is_some())?;
     let mut body = cx.take_body().into_data_stream();
     let job = match upload(cx, &mut body).await {
         Ok(job) => job,

@@ -5,7 +5,7 @@ pub(crate) mod computers;
 mod record;
 
 use manyhands_core::base::id::VolunteerId;
-use manyhands_core::internal::AdminRole;
+use manyhands_core::internal::access::rules;
 use maud::html;
 
 use self::record::Record;
@@ -20,7 +20,7 @@ pub(crate) async fn public_page(cx: &Context) -> PageResult {
     let content = html! {
         h1 { bdi { (name) } }
         (record.render(cx))
-        @if cx.has_rank(AdminRole::OPERATOR) {
+        @if cx.may(rules::OPERATE) {
             @let warning = cx.t("The volunteer will be anonymous again.");
             (confirm_form("unname", cx.t("Remove the name"), warning, &html! {}))
         }
@@ -36,7 +36,6 @@ async fn owner(cx: &Context) -> Result<VolunteerId, tonic::Status> {
 
 /// Lets an operator remove an unacceptable name.
 pub(crate) async fn remove_name(cx: &Context) -> PageResult {
-    cx.require(cx.has_rank(AdminRole::OPERATOR))?;
     let by = cx.key()?;
     let id = owner(cx).await?;
     let removal = cx.site.community.write(move |db| {
@@ -90,7 +89,7 @@ pub(crate) async fn my_page(cx: &Context) -> PageResult {
         }
         p.buttons {
             a.button href="/me/certificate" { (cx.t("Printable certificate")) }
-            @if cx.is_member() { a.button href="/ledger.jsonl" { (cx.t("Download the ledger")) } }
+            @if cx.may(rules::TAKE_PART) { a.button href="/ledger.jsonl" { (cx.t("Download the ledger")) } }
         }
         p.faint { (cx.format("The ledger is the project's signed record of all credit earned. You \
             appear in it as volunteer {}.", &[&id.0.to_string()])) }

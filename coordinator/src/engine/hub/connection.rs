@@ -47,7 +47,6 @@ struct Entry {
     pid: Vec<u8>,
     probes: mpsc::Sender<oneshot::Sender<()>>,
     superseded: CancellationToken,
-    dismissed: CancellationToken, // cancelled when the host's data is erased
     closed: CancellationToken,
 }
 
@@ -70,8 +69,6 @@ pub(crate) struct HostConnection {
     pub(crate) probes: mpsc::Receiver<oneshot::Sender<()>>,
     /// Cancelled when a newer stream of the same host replaces this one.
     pub(crate) superseded: CancellationToken,
-    /// Cancelled when the host's data is erased.
-    pub(crate) dismissed: CancellationToken,
     /// Cancelled once the stream that this one replaces has ended.
     pub(crate) predecessor: Option<CancellationToken>,
     closed: CancellationToken,
@@ -151,12 +148,6 @@ impl HostConnections {
         (is_other && entry.probes.try_send(sender).is_ok()).then_some(response)
     }
 
-    pub(super) fn dismiss(&self, host: HostId) {
-        if let Some(entry) = self.hosts.get(&host) {
-            entry.dismissed.cancel();
-        }
-    }
-
     fn distribute(&mut self, mut offer: Offer) {
         while let Some((host, portion, rest)) = self.queue.next(offer) {
             let is_sent =
@@ -199,7 +190,7 @@ impl HostConnection {
         let (recalls, recall_rx) = mpsc::channel(CHANNEL_CAPACITY);
         let (assignments, assignment_rx) = mpsc::channel(CHANNEL_CAPACITY);
         let (probes, probe_rx) = mpsc::channel(1);
-        let [superseded, dismissed, closed] = std::array::from_fn(|_| CancellationToken::new());
+        let [superseded, closed] = std::array::from_fn(|_| CancellationToken::new());
         let entry = Entry {
             serial,
             waiter: Waiter::default(),
@@ -210,7 +201,6 @@ impl HostConnection {
             pid,
             probes,
             superseded: superseded.clone(),
-            dismissed: dismissed.clone(),
             closed: closed.clone(),
         };
         registry.hosts.insert(host, entry);
@@ -225,7 +215,6 @@ impl HostConnection {
             assignments: assignment_rx,
             probes: probe_rx,
             superseded,
-            dismissed,
             predecessor,
             closed,
         })

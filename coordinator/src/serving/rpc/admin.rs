@@ -13,9 +13,9 @@ use manyhands_core::base::id::{HostId, VolunteerId};
 use manyhands_core::base::key::Key;
 use manyhands_core::base::limits::JOBS_OPEN_MAX;
 use manyhands_core::base::time::Timestamp;
-use manyhands_core::internal::{
-    AdminRole, AuditLogAnswer, AuditLogQuery, SetQuota, SetQuotaCommand,
-};
+use manyhands_core::internal::AdminRole;
+use manyhands_core::internal::access::rules;
+use manyhands_core::internal::{AuditLogAnswer, AuditLogQuery, SetQuota, SetQuotaCommand};
 use manyhands_core::query::{Answer, Query};
 use manyhands_core::store::{Store as _, StoreError};
 use manyhands_proto::identity::PublicKey;
@@ -23,6 +23,7 @@ use manyhands_proto::internal::WireQuota;
 use manyhands_proto::{convert, v1};
 use tonic::{Request, Response, Status};
 
+use super::access::Access;
 use super::jobs::leases_by_job;
 use super::types::{RpcResult, page_size};
 use crate::auth::engine_key;
@@ -52,7 +53,7 @@ impl Admin {
 #[tonic::async_trait]
 impl v1::admin_server::Admin for Admin {
     async fn invite(&self, request: Request<v1::InviteRequest>) -> RpcResult<v1::InviteReply> {
-        let by = self.0.callers.require(&request, AdminRole::OPERATOR).await?;
+        let by = Access::of(&request)?.key;
         let request = request.into_inner();
         let role = convert::role(&request).map_err(status::wire)?;
         let token = clock::fresh_token().map_err(|error| Status::unavailable(error.to_string()))?;
@@ -67,7 +68,6 @@ impl v1::admin_server::Admin for Admin {
     }
 
     async fn hosts(&self, request: Request<v1::HostsRequest>) -> RpcResult<v1::HostsReply> {
-        self.0.callers.require(&request, AdminRole::VIEWER).await?;
         let v1::HostsRequest { after, limit } = request.into_inner();
         let query = Query::Hosts { after: Some(HostId(after)), limit: page_size(limit) };
         let Answer::Hosts(hosts) = self.0.query(query).await? else {
@@ -87,7 +87,7 @@ impl v1::admin_server::Admin for Admin {
     }
 
     async fn pardon(&self, request: Request<v1::PardonRequest>) -> RpcResult<v1::PardonReply> {
-        let by = self.0.callers.require(&request, AdminRole::OPERATOR).await?;
+        let by = Access::of(&request)?.key;
         let v1::PardonRequest { host, reason } = request.into_inner();
         let pardon = Command::Pardon(Pardon { host: HostId(host), reason }); // reinstates the host
         self.apply(by, pardon, Reply::Pardoned).await?;
@@ -98,7 +98,6 @@ impl v1::admin_server::Admin for Admin {
         &self,
         request: Request<v1::EvidenceRequest>,
     ) -> RpcResult<v1::EvidenceReply> {
-        self.0.callers.require(&request, AdminRole::VIEWER).await?;
         let query = Query::Evidence(HostId(request.into_inner().host));
         match self.0.query(query).await? {
             Answer::Evidence(proof) => Ok(Response::new(convert::evidence(proof.map(|row| *row)))),
@@ -110,7 +109,6 @@ impl v1::admin_server::Admin for Admin {
         &self,
         request: Request<v1::ScientistsRequest>,
     ) -> RpcResult<v1::ScientistsReply> {
-        self.0.callers.require(&request, AdminRole::VIEWER).await?;
         let v1::ScientistsRequest { after, limit } = request.into_inner();
         let after = (!after.is_empty()).then(|| convert::key("after", &after));
         let after = after.transpose().map_err(status::wire)?;
@@ -122,7 +120,7 @@ impl v1::admin_server::Admin for Admin {
     }
 
     async fn allot(&self, request: Request<v1::AllotRequest>) -> RpcResult<WireQuota> {
-        let by = self.0.callers.require(&request, AdminRole::OPERATOR).await?;
+        let by = Access::of(&request)?.key;
         let allot = SetQuota::try_from(request.into_inner()).map_err(status::wire)?;
         match self.administer(by, SetQuotaCommand(allot)).await? {
             Reply::Allotted(quota) => Ok(Response::new(quota.into())),
@@ -131,14 +129,13 @@ impl v1::admin_server::Admin for Admin {
     }
 
     async fn appoint(&self, request: Request<v1::AppointRequest>) -> RpcResult<v1::AppointReply> {
-        let by = self.0.callers.require(&request, AdminRole::OWNER).await?;
+        let by = Access::of(&request)?.key;
         let appoint = Appoint::try_from(request.into_inner()).map_err(status::wire)?;
         self.apply(by, Command::Appoint(appoint), Reply::Appointed).await?;
         Ok(Response::new(v1::AppointReply {}))
     }
 
     async fn invites(&self, request: Request<v1::InvitesRequest>) -> RpcResult<v1::InvitesReply> {
-        self.0.callers.require(&request, AdminRole::VIEWER).await?;
         let v1::InvitesRequest { after, limit } = request.into_inner();
         let after = (!after.is_empty()).then(|| convert::digest("after", &after));
         let after = after.transpose().map_err(status::wire)?;
@@ -149,21 +146,20 @@ impl v1::admin_server::Admin for Admin {
     }
 
     async fn revoke(&self, request: Request<v1::RevokeRequest>) -> RpcResult<v1::RevokeReply> {
-        let by = self.0.callers.key(&request)?;
-        let revoke = Revoke::try_from(request.get_ref().clone()).map_err(status::wire)?;
-        let mut rank = AdminRole::OPERATOR;
+        let access = Access::of(&request)?;
+        let revoke = Revoke::try_from(request.into_inner()).map_err(status::wire)?;
         if let Revoke::Scientist(key) = revoke {
             let account = self.0.read(move |store| store.account(&key)).await?;
-            rank = account.map_or(rank, |account| account.role_to_revoke());
+            if account.is_some_and(|account| account.role_to_revoke() == AdminRole::OWNER) {
+                access.grant.caller().clone().admit(rules::APPOINT).map_err(status::denied)?;
+            }
         }
-        self.0.callers.require(&request, rank).await?;
-        self.apply(by, Command::Revoke(revoke), Reply::Revoked).await?;
-        self.0.callers.invalidate_all();
+        self.apply(access.key, Command::Revoke(revoke), Reply::Revoked).await?;
         Ok(Response::new(v1::RevokeReply {}))
     }
 
     async fn pause(&self, request: Request<v1::PauseRequest>) -> RpcResult<v1::PauseReply> {
-        let by = self.0.callers.require(&request, AdminRole::OPERATOR).await?;
+        let by = Access::of(&request)?.key;
         let is_paused = request.into_inner().paused;
         self.apply(by, Command::Pause(is_paused), Reply::ACK).await?;
         self.0.is_paused.store(is_paused, Ordering::Relaxed);
@@ -171,7 +167,6 @@ impl v1::admin_server::Admin for Admin {
     }
 
     async fn acts(&self, request: Request<v1::ActsRequest>) -> RpcResult<v1::ActsReply> {
-        self.0.callers.require(&request, AdminRole::VIEWER).await?;
         let v1::ActsRequest { before, limit } = request.into_inner();
         let query =
             AuditLogQuery { before: (before > 0).then_some(before), limit: page_size(limit) };
@@ -188,8 +183,7 @@ impl v1::admin_server::Admin for Admin {
         Ok(Response::new(v1::ActsReply { acts }))
     }
 
-    async fn status(&self, request: Request<v1::StatusRequest>) -> RpcResult<v1::StatusReply> {
-        self.0.callers.require(&request, AdminRole::VIEWER).await?;
+    async fn status(&self, _request: Request<v1::StatusRequest>) -> RpcResult<v1::StatusReply> {
         let open = self.0.read(|store| Ok(store.jobs_open(JOBS_OPEN_MAX)?.len())).await?;
         let leases = self.0.read(|store| leases_by_job(store)).await?;
         let blobs = self.0.blobs.clone();

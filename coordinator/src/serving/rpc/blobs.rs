@@ -11,6 +11,7 @@ use manyhands_proto::{convert, v1};
 use manyhands_site::StatusStream;
 use tonic::{Request, Response, Status, Streaming};
 
+use super::access::Access;
 use super::types::{RpcResult, check_length};
 use super::uploads::{Upload, Uploader};
 use crate::shared::{Shared, read_blob, run_blocking, run_transfer, status};
@@ -31,7 +32,6 @@ pub(super) struct BlobService(pub(super) Arc<Shared>);
 #[tonic::async_trait]
 impl v1::blobs_server::Blobs for BlobService {
     async fn missing(&self, request: Request<v1::MissingRequest>) -> RpcResult<v1::MissingReply> {
-        self.0.callers.member(&request).await?;
         let requested = request.into_inner().digests;
         check_length("digests", requested.len(), MISSING_MAX)?;
         let digests: Result<Vec<_>, _> =
@@ -46,7 +46,7 @@ impl v1::blobs_server::Blobs for BlobService {
     }
 
     async fn put(&self, request: Request<Streaming<v1::PutChunk>>) -> RpcResult<v1::PutReply> {
-        let key = self.0.callers.member(&request).await?;
+        let key = Access::of(&request)?.key;
         let from = link::peer(&request)?.addr.ip();
         let (mut chunks, timeout) = (request.into_inner(), self.0.config.limits.request_time);
         let Some(v1::PutChunk { head: Some(head), data }) =
@@ -73,7 +73,6 @@ impl v1::blobs_server::Blobs for BlobService {
     type GetStream = StatusStream<v1::GetChunk>;
 
     async fn get(&self, request: Request<v1::GetRequest>) -> RpcResult<Self::GetStream> {
-        self.0.callers.member(&request).await?;
         let v1::GetRequest { digest, offset, length } = request.into_inner();
         let digest = convert::digest("digest", &digest).map_err(status::wire)?;
         let chunks = stream_blob(&self.0.blobs, digest, offset, length).await?;

@@ -8,6 +8,7 @@ use manyhands_net::link;
 use manyhands_proto::{peer, v1};
 use tonic::{Request, Response, Status};
 
+use super::access::Access;
 use super::types::RpcResult;
 use crate::shared::Shared;
 
@@ -21,7 +22,7 @@ impl v1::tracker_server::Tracker for Discovery {
         request: Request<v1::RegisterRequest>,
     ) -> RpcResult<v1::RegisterReply> {
         let Self(shared) = self;
-        let caller = shared.callers.member(&request).await?;
+        let caller = Access::of(&request)?.key;
         let from = link::peer(&request)?.addr.ip().to_canonical();
         let record = match request.into_inner().record {
             None => None,
@@ -45,7 +46,6 @@ impl v1::whereabouts_server::Whereabouts for Discovery {
         request: Request<v1::CoordinatorsRequest>,
     ) -> RpcResult<v1::CoordinatorsReply> {
         let Self(shared) = self;
-        shared.callers.member(&request).await?;
         let v1::CoordinatorsRequest { project, seq } = request.into_inner();
         let record = shared.coordinators().filter(|signed| {
             let is_same_project =

@@ -19,9 +19,10 @@ use futures_util::stream;
 use manyhands_core::api::command::{Adjust, Admit, Command, ExpiryMark};
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::digest::Digest;
-use manyhands_core::base::id::JobId;
+use manyhands_core::base::id::{JobId, UnitId};
+use manyhands_core::base::limits::STAGES_MAX;
 use manyhands_core::base::time::{Span, Timestamp};
-use manyhands_core::internal::AdminRole;
+use manyhands_core::internal::access::Object;
 use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_core::query::{Answer, Query, Subject};
 use manyhands_core::store::Store as _;
@@ -33,6 +34,7 @@ pub(crate) use submit::UNSIGNED;
 use tonic::{Request, Response, Status};
 pub(super) use view::leases_by_job;
 
+use super::access::Access;
 use super::types::{RpcResult, page_size};
 use crate::auth::engine_key;
 use crate::shared::{Shared, status, unexpected_reply};
@@ -48,10 +50,11 @@ impl v1::plans_server::Plans for Jobs {
         &self,
         request: Request<v1::SubmitPlanRequest>,
     ) -> RpcResult<Self::SubmitStream> {
-        let key = self.0.callers.member(&request).await?;
+        let access = Access::of(&request)?;
         let shared = Arc::clone(&self.0);
-        let reply =
-            async move { Box::pin(plan::submit_signed(&shared, key, request.into_inner())).await };
+        let reply = async move {
+            Box::pin(plan::submit_signed(&shared, &access, request.into_inner())).await
+        };
         Ok(Response::new(Box::pin(stream::once(reply))))
     }
 }
@@ -59,7 +62,7 @@ impl v1::plans_server::Plans for Jobs {
 #[tonic::async_trait]
 impl v1::jobs_server::Jobs for Jobs {
     async fn join(&self, request: Request<v1::JoinRequest>) -> RpcResult<v1::JoinReply> {
-        let key = self.0.callers.key(&request)?;
+        let key = Access::of(&request)?.key;
         let v1::JoinRequest { token, name } = request.into_inner();
         let token = Digest::of(token.as_bytes());
         let id = engine_key(key);
@@ -74,56 +77,58 @@ impl v1::jobs_server::Jobs for Jobs {
     }
 
     async fn submit(&self, request: Request<v1::SubmitRequest>) -> RpcResult<v1::SubmitReply> {
-        let key = self.0.callers.member(&request).await?;
+        let access = Access::of(&request)?;
         let options = submit::Options { source: None, allows_browsers: true };
-        submit::submit(&self.0, key, request.into_inner(), options).await.map(Response::new)
+        submit::submit(&self.0, &access, request.into_inner(), options).await.map(Response::new)
     }
 
     async fn extend(&self, request: Request<v1::ExtendRequest>) -> RpcResult<v1::SubmitReply> {
-        let key = self.0.callers.member(&request).await?;
+        let access = Access::of(&request)?;
         let v1::ExtendRequest { submit, source } = request.into_inner();
         let request = submit.ok_or_else(|| Status::invalid_argument("submit: is missing"))?;
         let options = submit::Options { source: Some(JobId(source)), allows_browsers: true };
-        submit::submit(&self.0, key, request, options).await.map(Response::new)
+        submit::submit(&self.0, &access, request, options).await.map(Response::new)
     }
 
     async fn submit_without_browsers(
         &self,
         request: Request<v1::SubmitWithoutBrowsersRequest>,
     ) -> RpcResult<v1::SubmitReply> {
-        let key = self.0.callers.member(&request).await?;
+        let access = Access::of(&request)?;
         let v1::SubmitWithoutBrowsersRequest { submit, source } = request.into_inner();
         let request = submit.ok_or_else(|| Status::invalid_argument("submit: is missing"))?;
         let options = submit::Options { source: source.map(JobId), allows_browsers: false };
-        submit::submit(&self.0, key, request, options).await.map(Response::new)
+        submit::submit(&self.0, &access, request, options).await.map(Response::new)
     }
 
     async fn define_workflow(
         &self,
         request: Request<v1::DefineWorkflowRequest>,
     ) -> RpcResult<v1::DefineWorkflowReply> {
-        let key = self.0.callers.member(&request).await?;
+        let access = Access::of(&request)?;
         let v1::DefineWorkflowRequest { stages } = request.into_inner();
+        let ids = stages.iter().take(STAGES_MAX).map(|stage| JobId(stage.job));
+        access.check_own_jobs(&self.0, ids.collect()).await?;
         let stages = stages.into_iter().map(|stage| (JobId(stage.job), stage.temporary));
-        let job = workflow::define(&self.0, key, None, stages.collect()).await?;
+        let job = workflow::define(&self.0, &access, None, stages.collect()).await?;
         Ok(Response::new(v1::DefineWorkflowReply { job: job.0 }))
     }
 
     async fn adjust(&self, request: Request<v1::AdjustRequest>) -> RpcResult<v1::Job> {
-        let key = self.0.callers.key(&request)?;
+        let access = Access::of(&request)?;
         let v1::AdjustRequest { job: id, held: is_held, priority, deadline_ms } =
             request.into_inner();
         let too_high = |_| Status::invalid_argument("priority: must be between 0 and 255");
         let priority = priority.map(u8::try_from).transpose().map_err(too_high)?;
-        let id = JobId(id);
+        let id = access.job(&self.0, JobId(id)).await?.id;
         let deadline_ms = deadline_ms.map(Span);
-        let adjust = Adjust { job: id, by: engine_key(key), is_held, priority, deadline_ms };
-        workflow::adjust(&self.0, key, adjust).await?;
+        let adjust = Adjust { job: id, by: access.engine_key(), is_held, priority, deadline_ms };
+        workflow::adjust(&self.0, &access, adjust).await?;
         view::message(&self.0, self.0.job(id).await?).await.map(Response::new)
     }
 
     async fn list(&self, request: Request<v1::ListJobsRequest>) -> RpcResult<v1::ListJobsReply> {
-        self.0.callers.member(&request).await?;
+        let access = Access::of(&request)?;
         let v1::ListJobsRequest { before, limit } = request.into_inner();
         let before = (before > 0).then_some(JobId(before));
         let query = Query::Jobs { submitter: None, before, limit: page_size(limit) };
@@ -131,7 +136,7 @@ impl v1::jobs_server::Jobs for Jobs {
         let leased = self.0.read(|store| leases_by_job(store)).await?;
         let mut jobs = Vec::with_capacity(rows.len());
         let deadline = view::forecast_deadline();
-        for job in rows {
+        for job in rows.into_iter().filter(|job| access.grant.check(Object::Job(job)).is_ok()) {
             let disputes = view::disputes(&self.0, &job).await?;
             jobs.push(v1::Job { disputes, ..view::listed(&self.0, job, &leased, deadline).await? });
         }
@@ -139,8 +144,8 @@ impl v1::jobs_server::Jobs for Jobs {
     }
 
     async fn get(&self, request: Request<v1::GetJobRequest>) -> RpcResult<v1::Job> {
-        self.0.callers.member(&request).await?;
-        let job = self.0.job(JobId(request.into_inner().job)).await?;
+        let access = Access::of(&request)?;
+        let job = access.job(&self.0, JobId(request.into_inner().job)).await?;
         let disputes = view::disputes(&self.0, &job).await?;
         let message = view::message(&self.0, job).await?;
         Ok(Response::new(v1::Job { disputes, ..message }))
@@ -149,10 +154,10 @@ impl v1::jobs_server::Jobs for Jobs {
     type WatchStream = StatusStream<v1::Job>;
 
     async fn watch(&self, request: Request<v1::GetJobRequest>) -> RpcResult<Self::WatchStream> {
-        self.0.callers.member(&request).await?;
+        let access = Access::of(&request)?;
         let id = JobId(request.into_inner().job);
         let changes = self.0.hub.watch(id);
-        self.0.job(id).await?;
+        access.job(&self.0, id).await?;
         Ok(Response::new(Box::pin(watch::stream(Arc::clone(&self.0), id, changes))))
     }
 
@@ -162,13 +167,9 @@ impl v1::jobs_server::Jobs for Jobs {
         &self,
         request: Request<v1::OutputsRequest>,
     ) -> RpcResult<Self::OutputsStream> {
-        let key = self.0.callers.member(&request).await?;
+        let access = Access::of(&request)?;
         let v1::OutputsRequest { job: id, from } = request.into_inner();
-        let job = workflow::last_stage(&self.0, JobId(id)).await?;
-        let is_submitter = job.submitter == engine_key(key);
-        if !is_submitter && self.0.callers.admin_role(key).await? < Some(AdminRole::OWNER) {
-            return Err(Status::permission_denied("only a job's submitter may fetch its outputs"));
-        }
+        let job = workflow::last_stage(&self.0, access.job(&self.0, JobId(id)).await?).await?;
         Ok(Response::new(Box::pin(outputs::stream(Arc::clone(&self.0), job, from))))
     }
 
@@ -176,10 +177,10 @@ impl v1::jobs_server::Jobs for Jobs {
         &self,
         request: Request<v1::ConfirmFetchRequest>,
     ) -> RpcResult<v1::ConfirmFetchReply> {
-        let key = self.0.callers.member(&request).await?;
+        let access = Access::of(&request)?;
         let v1::ConfirmFetchRequest { job: id, ended_at_ms } = request.into_inner();
         // An administrator's download does not count: the scientist still lacks the results.
-        if self.0.job(JobId(id)).await?.submitter == engine_key(key) {
+        if access.job(&self.0, JobId(id)).await?.submitter == access.engine_key() {
             let mark = ExpiryMark::Fetched(Timestamp(ended_at_ms));
             self.0.engine.call(Command::MarkExpiry(JobId(id), mark)).await?;
         }
@@ -187,33 +188,36 @@ impl v1::jobs_server::Jobs for Jobs {
     }
 
     async fn cancel(&self, request: Request<v1::CancelRequest>) -> RpcResult<v1::Job> {
-        let key = self.0.callers.key(&request)?;
-        let id = JobId(request.into_inner().job);
-        workflow::cancel(&self.0, key, id).await?;
+        let access = Access::of(&request)?;
+        let id = access.job(&self.0, JobId(request.into_inner().job)).await?.id;
+        workflow::cancel(&self.0, &access, id).await?;
         view::message(&self.0, self.0.job(id).await?).await.map(Response::new)
     }
 
     async fn retry(&self, request: Request<v1::RetryRequest>) -> RpcResult<v1::RetryReply> {
-        let key = self.0.callers.key(&request)?;
+        let access = Access::of(&request)?;
         let request = request.into_inner();
-        let id = JobId(request.job);
+        let id = access.job(&self.0, JobId(request.job)).await?.id;
         let raised = RaisedLimits::from(request.raised.unwrap_or_default());
-        let units = workflow::retry(&self.0, key, id, request.is_stage_only, raised).await?;
+        let units = workflow::retry(&self.0, &access, id, request.is_stage_only, raised).await?;
         Ok(Response::new(v1::RetryReply { units, raised: request.raised }))
     }
 
     async fn delete(&self, request: Request<v1::DeleteRequest>) -> RpcResult<v1::DeleteReply> {
-        let key = self.0.callers.key(&request)?;
-        let id = JobId(request.into_inner().job);
-        for job in workflow::delete(&self.0, key, id).await? {
-            tracing::info!(%job, by = %key, "a job was deleted");
+        let access = Access::of(&request)?;
+        let id = access.job(&self.0, JobId(request.into_inner().job)).await?.id;
+        for job in workflow::delete(&self.0, &access, id).await? {
+            tracing::info!(%job, by = %access.key, "a job was deleted");
         }
         Ok(Response::new(v1::DeleteReply {}))
     }
 
     async fn why(&self, request: Request<v1::WhyRequest>) -> RpcResult<v1::WhyReply> {
-        self.0.callers.member(&request).await?;
+        let access = Access::of(&request)?;
         let subject = Subject::try_from(request.into_inner()).map_err(status::wire)?;
+        if let Subject::Job(job) | Subject::Unit(UnitId { job, .. }) = subject {
+            access.job(&self.0, job).await?;
+        }
         let Answer::Why(mut sentence) = view::explain(&self.0, subject).await? else {
             return Err(unexpected_reply());
         };
@@ -239,8 +243,9 @@ impl v1::jobs_server::Jobs for Jobs {
     type ReceiptStream = StatusStream<v1::DocumentChunk>;
 
     async fn receipt(&self, request: Request<v1::GetJobRequest>) -> RpcResult<Self::ReceiptStream> {
-        self.0.callers.member(&request).await?;
-        let job = workflow::last_stage(&self.0, JobId(request.into_inner().job)).await?;
+        let access = Access::of(&request)?;
+        let job = access.job(&self.0, JobId(request.into_inner().job)).await?;
+        let job = workflow::last_stage(&self.0, job).await?;
         Ok(Response::new(Box::pin(receipt::stream(Arc::clone(&self.0), job.id))))
     }
 }

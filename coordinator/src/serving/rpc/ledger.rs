@@ -21,7 +21,6 @@ impl v1::ledger_server::Ledger for Ledger {
         &self,
         request: Request<v1::LedgerRowsRequest>,
     ) -> RpcResult<v1::LedgerRowsReply> {
-        self.0.callers.member(&request).await?;
         let v1::LedgerRowsRequest { skip, limit } = request.into_inner();
         let query = Query::Ledger { skip, limit: page_size(limit) };
         let answer = self.0.query(query).await?;
@@ -31,9 +30,8 @@ impl v1::ledger_server::Ledger for Ledger {
 
     async fn head(
         &self,
-        request: Request<v1::LedgerHeadRequest>,
+        _request: Request<v1::LedgerHeadRequest>,
     ) -> RpcResult<v1::LedgerHeadReply> {
-        self.0.callers.member(&request).await?;
         let head = self.0.read(|store| store.ledger_head()).await?;
         let line = document::ledger::head_line(&self.0.identity, head);
         let document = line.map_err(|error| Status::internal(error.to_string()))?;

@@ -21,7 +21,6 @@ impl v1::peers_server::Peers for PeerService {
         request: Request<Streaming<v1::PeerMessage>>,
     ) -> RpcResult<ExchangeStream> {
         let Self(shared) = self;
-        shared.callers.member(&request).await?;
         let Some(origin) = &shared.origin else {
             return Err(Status::unimplemented(
                 "peer-to-peer downloads are off on this coordinator",

@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use manyhands_core::api::refusal::Refusal;
 use manyhands_core::base::id::JobId;
 use manyhands_core::store::Store as _;
 use manyhands_proto::{showcase, v1};
 use manyhands_site::{ShowcaseSource, showcase_sources};
 use tonic::{Request, Response, Status};
 
+use super::access::Access;
 use super::types::RpcResult;
 use crate::auth::engine_key;
 use crate::clock;
-use crate::shared::{Shared, status};
+use crate::shared::Shared;
 
 #[derive(Debug)]
 pub(super) struct Site(pub(super) Arc<Shared>);
@@ -20,7 +20,7 @@ pub(super) struct Site(pub(super) Arc<Shared>);
 #[tonic::async_trait]
 impl v1::site_server::Site for Site {
     async fn login(&self, request: Request<v1::LoginRequest>) -> RpcResult<v1::LoginReply> {
-        let key = self.0.callers.member(&request).await?;
+        let key = Access::of(&request)?.key;
         let account = self.0.read(move |store| store.account(&engine_key(key)));
         let is_scientist = account.await?.is_some();
         let link = self.0.sessions.link(key, is_scientist, clock::now()).await?;
@@ -52,12 +52,10 @@ impl v1::site_server::Site for Site {
         &self,
         request: Request<v1::DescribeRequest>,
     ) -> RpcResult<v1::DescribeReply> {
-        let key = engine_key(self.0.callers.member(&request).await?);
+        let access = Access::of(&request)?;
         let public = request.into_inner();
-        let job = self.0.job(JobId(public.showcase.as_ref().map_or(0, |it| it.job))).await?;
-        if job.submitter != key {
-            return Err(status::refused(&Refusal::NotSubmitter(job.id)));
-        }
+        let id = JobId(public.showcase.as_ref().map_or(0, |it| it.job));
+        let job = access.job(&self.0, id).await?;
         self.0.community.apply(job.id, public).await?;
         Ok(Response::new(v1::DescribeReply {}))
     }

@@ -2,13 +2,12 @@
 
 use std::sync::Arc;
 
-use manyhands_core::store::Store as _;
-use manyhands_proto::identity::PublicKey;
+use manyhands_core::internal::access::rules;
 use manyhands_proto::{convert, v1};
 use tonic::{Request, Response, Status};
 
+use super::access::Access;
 use super::types::RpcResult;
-use crate::auth::engine_key;
 use crate::shared::{Shared, run_transfer, status};
 use crate::storage::blobs::{BlobError, Remote};
 
@@ -21,29 +20,29 @@ impl v1::transfers_server::Transfers for Transfers {
         &self,
         request: Request<v1::PresignGetRequest>,
     ) -> RpcResult<v1::Presigned> {
-        let key = self.0.callers.member(&request).await?;
+        let access = Access::of(&request)?;
         let digest = convert::digest("digest", &request.get_ref().digest).map_err(status::wire)?;
-        let url = self.with_bucket(key, move |remote| remote.presign_get(&digest)).await?;
+        let url = self.with_bucket(&access, move |remote| remote.presign_get(&digest)).await?;
         Ok(Response::new(v1::Presigned { url: url.unwrap_or_default(), upload: String::new() }))
     }
 
     async fn presign_put(&self, request: Request<v1::PutHead>) -> RpcResult<v1::Presigned> {
-        let key = self.0.callers.member(&request).await?;
+        let access = Access::of(&request)?;
         let v1::PutHead { digest, size_bytes } = request.into_inner();
         let digest = convert::digest("digest", &digest).map_err(status::wire)?;
         self.0.blobs.check_size(size_bytes).map_err(status::blob)?;
         self.0.blobs.check_writable().map_err(status::blob)?;
         let signed =
-            self.with_bucket(key, move |remote| remote.presign_put(digest, size_bytes)).await?;
+            self.with_bucket(&access, move |remote| remote.presign_put(digest, size_bytes)).await?;
         let (url, upload) = signed.unwrap_or_default();
         Ok(Response::new(v1::Presigned { url, upload }))
     }
 
     async fn finish_put(&self, request: Request<v1::FinishPutRequest>) -> RpcResult<v1::PutReply> {
-        let key = self.0.callers.member(&request).await?;
+        let access = Access::of(&request)?;
         self.0.blobs.check_writable().map_err(status::blob)?;
         let upload = request.into_inner().upload;
-        match self.with_bucket(key, move |remote| remote.finish_put(&upload).map(Some)).await? {
+        match self.with_bucket(&access, move |remote| remote.finish_put(&upload).map(Some)).await? {
             Some(true) => Ok(Response::new(v1::PutReply {})),
             _ => Err(Status::invalid_argument(
                 "the uploaded file is missing or damaged: send it again",
@@ -57,14 +56,10 @@ impl Transfers {
     /// excluded: anybody may be able to enrol one, and a URL cannot limit an upload's size.
     async fn with_bucket<T: Send + 'static>(
         &self,
-        key: PublicKey,
+        access: &Access,
         call: impl FnOnce(&Remote) -> Result<Option<T>, BlobError> + Send + 'static,
     ) -> Result<Option<T>, Status> {
-        if !self.0.config.blobs.presign {
-            return Ok(None);
-        }
-        let account = self.0.read(move |store| store.account(&engine_key(key))).await;
-        if account?.is_none_or(|account| account.is_revoked()) {
+        if !self.0.config.blobs.presign || !access.grant.caller().may(rules::SUBMIT) {
             return Ok(None);
         }
         let blobs = self.0.blobs.clone();

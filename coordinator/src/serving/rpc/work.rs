@@ -33,6 +33,7 @@ use tonic::{Request, Response, Status, Streaming};
 pub(crate) use self::personal_data::erase as erase_host;
 use self::session::Caller;
 pub(crate) use self::tab::serve_tab;
+use super::access::Access;
 use super::types::RpcResult;
 use crate::auth::engine_key;
 use crate::shared::{Shared, unexpected_reply};
@@ -53,7 +54,7 @@ impl Work {
 #[tonic::async_trait]
 impl v1::work_server::Work for Work {
     async fn enrol(&self, request: Request<v1::EnrolRequest>) -> RpcResult<v1::EnrolReply> {
-        let key = engine_key(self.0.callers.key(&request)?);
+        let key = Access::of(&request)?.engine_key();
         let block = self.block(&request)?;
         let request = request.into_inner();
         let copied_from = copied_from(&key, &request)?;
@@ -77,17 +78,17 @@ impl v1::work_server::Work for Work {
     }
 
     async fn inputs(&self, request: Request<v1::InputsRequest>) -> RpcResult<v1::UnitInputs> {
-        let key = engine_key(self.0.callers.key(&request)?);
-        inputs::page(&self.0, key, request.into_inner()).await.map(Response::new)
+        let access = Access::of(&request)?;
+        inputs::page(&self.0, &access, request.into_inner()).await.map(Response::new)
     }
 
     async fn kept(&self, request: Request<v1::KeptRequest>) -> RpcResult<v1::KeptReply> {
-        let key = self.0.callers.key(&request)?;
+        let key = Access::of(&request)?.key;
         personal_data::export(&self.0, key).await.map(Response::new)
     }
 
     async fn forget(&self, request: Request<v1::ForgetRequest>) -> RpcResult<v1::ForgetReply> {
-        let key = self.0.callers.key(&request)?;
+        let key = Access::of(&request)?.key;
         personal_data::erase(&self.0, key).await.map(Response::new)
     }
 
@@ -95,13 +96,15 @@ impl v1::work_server::Work for Work {
 
     async fn attach(
         &self,
-        request: Request<Streaming<v1::WorkerMessage>>,
+        mut request: Request<Streaming<v1::WorkerMessage>>,
     ) -> RpcResult<Self::AttachStream> {
-        let key = self.0.callers.key(&request)?;
+        let key = Access::of(&request)?.key;
         let block = self.block(&request)?;
+        let access = request.extensions_mut().remove().ok_or_else(unexpected_reply)?;
         let (outbound, messages) = mpsc::channel(OUTBOUND_MAX);
         let shared = Arc::clone(&self.0);
-        let (inbound, caller) = (request.into_inner(), Caller { key, block, is_browser: false });
+        let inbound = request.into_inner();
+        let caller = Caller { key, block, access };
         self.0.tasks.spawn(async move {
             let result = stream::serve(shared, caller, Box::pin(inbound), outbound.clone()).await;
             if let Err(status) = result {

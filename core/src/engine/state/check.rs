@@ -3,7 +3,7 @@
 use crate::api::refusal::Refusal;
 use crate::base::limits::{BATCH_MAX, NAME_BYTES_MAX};
 use crate::base::time::Timestamp;
-use crate::host::{Host, HostState};
+use crate::host::Host;
 
 /// A batch must have between 1 and [`BATCH_MAX`] items.
 pub(crate) fn batch(field: &'static str, count: usize) -> Result<(), Refusal> {
@@ -20,21 +20,7 @@ pub(crate) fn not_erased(host: &Host) -> Result<(), Refusal> {
 
 /// A host must not be suspended, revoked or erased.
 pub(crate) fn active(host: &Host, now: Timestamp) -> Result<(), Refusal> {
-    not_erased(host)?;
-    if let Some(revoked) = &host.revoked {
-        return Err(Refusal::HostRevoked { host: host.id, reason: revoked.reason.clone() });
-    }
-    match host.state {
-        HostState::Active => match host.banned_sibling() {
-            Some(banned) => Err(Refusal::AccountBanned { host: host.id, banned }),
-            None => Ok(()),
-        },
-        HostState::Suspended { until, .. } => {
-            let invalid = host.counters.invalid;
-            let rest = until.map(|until| until.since(now));
-            Err(Refusal::HostSuspended { host: host.id, invalid, rest })
-        }
-    }
+    Refusal::of_host(host, now).map_or(Ok(()), Err)
 }
 
 /// A name must be non-empty, printable, and at most [`NAME_BYTES_MAX`] bytes long.

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::api::effect::Effect;
 use crate::base::id::{HostId, JobId, ReplicaId, UnitId};
+use crate::base::key::Key;
 use crate::base::limits::BATCH_MAX;
 use crate::base::time::Timestamp;
 use crate::internal::{CloseStreamEffect, PromptEffect, RecallEffect};
@@ -17,6 +18,7 @@ pub(crate) struct Effects {
     abort: BTreeMap<HostId, BTreeSet<ReplicaId>>,
     recalls: BTreeMap<HostId, BTreeSet<ReplicaId>>,
     disconnects: BTreeSet<HostId>,
+    access_changed: BTreeSet<Key>,
     suspended: BTreeMap<HostId, Option<Timestamp>>,
     changed: BTreeSet<JobId>,
     ended: BTreeSet<JobId>,
@@ -58,6 +60,11 @@ impl Effects {
     /// Closes a host's stream.
     pub(crate) fn disconnect(&mut self, host: HostId) {
         self.disconnects.insert(host);
+    }
+
+    /// Announces that a key may have lost a permission.
+    pub(crate) fn access_changed(&mut self, key: Key) {
+        self.access_changed.insert(key);
     }
 
     /// Announces a host's suspension, which is permanent if `until` is `None`.
@@ -102,6 +109,8 @@ impl Effects {
         let ready = self.work_ready.into_iter();
         let ready = ready.map(|(job, count)| Effect::WorkReady { job, count });
         let effects = assimilate.chain(abort).chain(disconnects).chain(recalls).chain(suspended);
+        let access = self.access_changed.into_iter().map(|key| Effect::AccessChanged { key });
+        let effects = effects.chain(access);
         effects.chain(changed).chain(ended).chain(prompts).chain(refills).chain(ready).collect()
     }
 }

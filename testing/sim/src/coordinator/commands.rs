@@ -161,8 +161,10 @@ impl Coordinator {
                     }
                 }
                 // These need no action here. In particular, no simulated host asks to be erased.
-                Effect::JobChanged { .. } | Effect::Suspended { .. } | CloseStreamEffect { .. } => {
-                }
+                Effect::JobChanged { .. }
+                | Effect::Suspended { .. }
+                | Effect::AccessChanged { .. }
+                | CloseStreamEffect { .. } => {}
                 Effect::ExpireAt(at) => self.set_alarm(at),
             }
         }

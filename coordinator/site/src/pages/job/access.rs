@@ -1,7 +1,7 @@
 //! Loads the job that a request specifies, and checks the visitor's permissions for it.
 
 use manyhands_core::base::id::JobId;
-use manyhands_core::internal::AdminRole;
+use manyhands_core::internal::access::{Object, rules};
 use manyhands_core::job::Job;
 use manyhands_core::query;
 use manyhands_core::store::{Store, StoreError};
@@ -19,6 +19,7 @@ pub(super) struct Access {
 }
 
 impl Access {
+    /// Fails unless the route's rule allows the visitor this job.
     pub(super) async fn load(cx: &Context) -> Result<Self, Status> {
         let id = JobId(cx.id("job")?);
         let job = cx.site.read_store(move |store| store.job(id)).await?;
@@ -26,23 +27,22 @@ impl Access {
         let row = job.clone();
         let (results, ids) = cx.site.read_store(move |store| owners(store, row)).await?;
         let published = cx.site.community.read(move |db| papers::published(db, &ids)).await?;
-        let is_submitter = cx.account().is_some_and(|account| account.key == job.submitter);
-        Ok(Self { is_submitter, is_published: !published.is_empty(), job, results })
+        let is_submitter = cx.may_use(rules::OWN_JOB, Object::Job(&job));
+        let access = Self { is_submitter, is_published: !published.is_empty(), job, results };
+        cx.check(access.object())?;
+        Ok(access)
     }
 
-    /// Loads the job that has the results, and fails unless the visitor may read them.
-    pub(super) async fn readable(cx: &Context) -> Result<Job, Status> {
-        let access = Self::load(cx).await?;
-        cx.require(access.may_read(cx))?;
-        Ok(access.results)
+    fn object(&self) -> Object<'_> {
+        if self.is_published { Object::PublishedJob(&self.job) } else { Object::Job(&self.job) }
     }
 
     pub(super) fn may_read(&self, cx: &Context) -> bool {
-        self.is_published || self.is_submitter || cx.has_rank(AdminRole::OWNER)
+        cx.may_use(rules::VIEW_RESULTS, self.object())
     }
 
     pub(super) fn may_manage(&self, cx: &Context) -> bool {
-        self.is_submitter || cx.has_rank(AdminRole::OPERATOR)
+        cx.may_use(rules::MANAGE_JOB, self.object())
     }
 }
 

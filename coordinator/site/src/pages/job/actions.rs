@@ -71,20 +71,23 @@ pub(super) fn sharing(cx: &Context, access: &Access, paper: Option<&Paper>) -> M
 
 pub(crate) async fn handle(cx: &Context) -> PageResult {
     let access = Access::load(cx).await?;
-    cx.require(access.may_manage(cx))?;
     let (id, job, action, by) = (access.job.id, access.job.id.0, cx.field("act"), cx.key()?);
     let jobs = cx.site.grid.jobs();
     match action {
-        "cancel" => drop(jobs.cancel(cx.request(v1::CancelRequest { job })?).await?),
+        "cancel" => drop(jobs.cancel(cx.request("Jobs/Cancel", v1::CancelRequest { job })?).await?),
         "hold" | "release" => {
             let held = Some(action == "hold");
-            jobs.adjust(cx.request(v1::AdjustRequest { job, held, ..Default::default() })?).await?;
+            jobs.adjust(
+                cx.request("Jobs/Adjust", v1::AdjustRequest { job, held, ..Default::default() })?,
+            )
+            .await?;
         }
         "retry" => {
-            jobs.retry(cx.request(v1::RetryRequest { job, ..Default::default() })?).await?;
+            jobs.retry(cx.request("Jobs/Retry", v1::RetryRequest { job, ..Default::default() })?)
+                .await?;
         }
         "delete" => {
-            jobs.delete(cx.request(v1::DeleteRequest { job })?).await?;
+            jobs.delete(cx.request("Jobs/Delete", v1::DeleteRequest { job })?).await?;
             return Ok(layout::redirect_after_post("/jobs"));
         }
         "publish" | "withdraw" => {

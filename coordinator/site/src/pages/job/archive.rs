@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use futures_util::TryStreamExt as _;
+use manyhands_core::internal::access::rules;
 use manyhands_core::job::Job;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_core::job::output_layout::{
@@ -35,16 +36,16 @@ const MISSING_FILE: &str = "MISSING.txt";
 const FILES_MAX: u64 = 500_000;
 
 pub(crate) async fn receipt(cx: &Context) -> PageResult {
-    cx.require(cx.account().is_some())?;
     let job = cx.id("job")?;
-    let chunks = cx.site.grid.jobs().receipt(cx.request(v1::GetJobRequest { job })?).await?;
+    let chunks =
+        cx.site.grid.jobs().receipt(cx.request("Jobs/Receipt", v1::GetJobRequest { job })?).await?;
     let body = Body::from_stream(chunks.into_inner().map_ok(|chunk| chunk.data));
     Ok(download::file(&format!("receipt-{job}.json"), body))
 }
 
 /// The archive's index table, with an extra column for the content of short text outputs.
 pub(crate) async fn results_csv(cx: &Context) -> PageResult {
-    let export = Export::new(cx, Access::readable(cx).await?, false).await?;
+    let export = Export::new(cx, Access::load(cx).await?.results, false).await?;
     download::generate(cx, &format!("results-{}.csv", export.job.id), move |site, out| {
         // Spreadsheets recognise UTF-8 by the byte order mark.
         out.write_all("\u{feff}".as_bytes())?;
@@ -60,7 +61,7 @@ pub(crate) async fn results_csv(cx: &Context) -> PageResult {
 
 pub(crate) async fn results_zip(cx: &Context) -> PageResult {
     // An entry cannot be retracted once it is sent, so each blob is verified first.
-    let export = Export::new(cx, Access::readable(cx).await?, true).await?;
+    let export = Export::new(cx, Access::load(cx).await?.results, true).await?;
     let (id, per_unit) = (export.job.id, export.manifest.draft().outputs.len().max(1));
     let too_many = cx.format(
         "An archive can hold at most {} files. Use “manyhands fetch” to download more.",
@@ -124,7 +125,12 @@ struct Export {
 impl Export {
     async fn new(cx: &Context, job: Job, verifies_blobs: bool) -> Result<Self, Status> {
         let manifest = cx.site.manifest(job.manifest).await?;
-        Ok(Self { job, manifest, shows_reasons: cx.account().is_some(), verifies_blobs })
+        Ok(Self {
+            job,
+            manifest,
+            shows_reasons: cx.may(rules::INSPECT_JOB_ON_SITE),
+            verifies_blobs,
+        })
     }
 
     /// Visits one row for each output of each ended unit. Blocks.

@@ -3,6 +3,7 @@
 use manyhands_core::base::id::JobId;
 use manyhands_core::base::size::Size;
 use manyhands_core::credit::MicroCredits;
+use manyhands_core::internal::access::rules;
 use manyhands_core::job::Job;
 use manyhands_core::query;
 use manyhands_core::store::Store;
@@ -61,7 +62,7 @@ pub(crate) async fn show(cx: &Context) -> PageResult {
                     a.button.main href=(url("results.zip")) { (cx.t("All files (ZIP)")) }
                     a.button href=(url("results.csv")) { (cx.t("Table (CSV)")) }
                 }
-                @if cx.account().is_some() {
+                @if cx.may(rules::INSPECT_JOB_ON_SITE) {
                     a.button href=(url("receipt.json")) { (cx.t("Signed receipt")) }
                 }
             }
@@ -103,7 +104,7 @@ async fn summary(cx: &Context, job: &Job, stages: &[Job]) -> Result<Markup, Stat
     rows.extend(job.ended_at.filter(|_| job.is_ended()).map(|at| (cx.t("Ended"), date_time(at))));
     rows.extend(cx.site.grid.kept_until(job).map(|at| (cx.t("Kept until"), date_time(at))));
     let mut explanation = html! {};
-    if cx.account().is_some() {
+    if cx.may(rules::INSPECT_JOB_ON_SITE) {
         rows.extend(owner.map(|owner| (cx.t("Scientist"), owner.name)));
         rows.push((cx.t("Storage used"), Size(job.stored_bytes).to_string()));
         explanation = sentence(&cx.explain(About::Job(id.0)).await?);

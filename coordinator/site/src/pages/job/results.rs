@@ -5,6 +5,7 @@ use axum::response::IntoResponse as _;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::UnitId;
 use manyhands_core::base::size::Size;
+use manyhands_core::internal::access::rules;
 use manyhands_core::job::Job;
 use manyhands_core::job::manifest::{Axis, Manifest};
 use manyhands_core::store::Store as _;
@@ -72,7 +73,7 @@ pub(crate) async fn unit(cx: &Context) -> PageResult {
     let values: Vec<_> =
         values.iter().map(|(name, value)| (name.as_str(), value.clone())).collect();
     let mut explanation = html! {};
-    if cx.account().is_some() {
+    if cx.may(rules::INSPECT_JOB_ON_SITE) {
         let subject = About::Unit(v1::UnitRef { job: job.id.0, unit: unit.id.index });
         explanation = sentence(&cx.explain(subject).await?);
     }
@@ -99,7 +100,7 @@ pub(crate) async fn file(cx: &Context) -> PageResult {
 }
 
 async fn load_unit(cx: &Context) -> Result<(Job, WorkUnit), Status> {
-    let job = Access::readable(cx).await?;
+    let job = Access::load(cx).await?.results;
     let id = job.id.unit(cx.id("unit")?);
     Ok((job, cx.site.read_store(move |store| store.unit(id)).await?.ok_or_else(|| cx.not_found())?))
 }
@@ -118,7 +119,7 @@ fn outcome(cx: &Context, unit: &WorkUnit, outputs_max: usize, chars_max: usize) 
             UnitState::Failed { reason } => {
                 // The reason is not public, since it may contain a path on a volunteer's disk.
                 span.bad { (cx.t("failed")) }
-                @if cx.account().is_some() {
+                @if cx.may(rules::INSPECT_JOB_ON_SITE) {
                     samp { (truncate(&reason.to_string(), chars_max)) }
                 }
             }

@@ -2,7 +2,7 @@
 
 use manyhands_core::base::limits::JOBS_OPEN_MAX;
 use manyhands_core::base::size::Size;
-use manyhands_core::internal::AdminRole;
+use manyhands_core::internal::access::rules;
 use manyhands_core::job::Job;
 use manyhands_core::store::Store as _;
 use manyhands_proto::v1;
@@ -19,7 +19,6 @@ use crate::{Context, PageResult, layout};
 const FREE_BYTES_MIN: u64 = 1 << 30;
 
 pub(crate) async fn page(cx: &Context) -> PageResult {
-    cx.require(cx.has_rank(AdminRole::VIEWER))?;
     let grid = &cx.site.grid;
     let info = &cx.site.info;
     let failure = grid.check_engine().await.err();
@@ -57,7 +56,7 @@ pub(crate) async fn page(cx: &Context) -> PageResult {
             } @else { p.good { (cx.t("The coordinator is assigning work and storing results.")) } }
             @if free_bytes < FREE_BYTES_MIN { p.bad { (cx.t("The disk is nearly full.")) } }
             (figures(&load)) (facts(&details))
-            @if cx.has_rank(AdminRole::OPERATOR) { (toggle) }
+            @if cx.may(rules::OPERATE) { (toggle) }
         }
         section { h2 { (cx.t("Why is a job waiting?")) } (why_form) }
         section data-live { h2 { (cx.t("Open jobs")) } (job_list) }
@@ -87,7 +86,8 @@ async fn why_form(cx: &Context) -> Result<Markup, Status> {
 }
 
 pub(crate) async fn pause(cx: &Context) -> PageResult {
-    let request = cx.request(v1::PauseRequest { paused: cx.field("act") == "pause" })?;
+    let request =
+        cx.request("Admin/Pause", v1::PauseRequest { paused: cx.field("act") == "pause" })?;
     cx.site.grid.admin().pause(request).await?;
     Ok(layout::redirect_after_post("/operate"))
 }

@@ -2,7 +2,6 @@
 
 use manyhands_core::base::id::{HostId, UnitId};
 use manyhands_core::base::time::Timestamp;
-use manyhands_core::internal::AdminRole;
 use manyhands_core::trust::bisect::Finding;
 use manyhands_proto::v1;
 use maud::{Markup, html};
@@ -12,7 +11,6 @@ use crate::widgets::{date_time, next_page, table};
 use crate::{Context, PageResult};
 
 pub(crate) async fn disputes(cx: &Context) -> PageResult {
-    cx.require(cx.has_rank(AdminRole::VIEWER))?;
     let skip: u64 = cx.number("from")?.unwrap_or(0);
     let disputes = cx.site.read_store(move |db| db.latest_disputes(skip, PAGE_SIZE.into())).await?;
     let rows = html! {
@@ -70,7 +68,8 @@ fn row(
 pub(crate) async fn audit_log(cx: &Context) -> PageResult {
     let request =
         v1::ActsRequest { before: cx.number("from")?.unwrap_or(0), limit: PAGE_SIZE.into() };
-    let entries = cx.site.grid.admin().acts(cx.request(request)?).await?.into_inner().acts;
+    let entries =
+        cx.site.grid.admin().acts(cx.request("Admin/Acts", request)?).await?.into_inner().acts;
     let rows = html! {
         @for entry in &entries {
             tr {

@@ -4,7 +4,7 @@ use manyhands_core::base::id::HostId;
 use manyhands_core::base::limits::PAGE_MAX;
 use manyhands_core::base::size::Size;
 use manyhands_core::host::{Host, HostState};
-use manyhands_core::internal::AdminRole;
+use manyhands_core::internal::access::rules;
 use manyhands_core::store::Store as _;
 use manyhands_proto::v1;
 use manyhands_proto::v1::revoke_request::What;
@@ -31,7 +31,6 @@ fn is_excluded(host: &Host) -> bool {
 }
 
 async fn filtered_list(cx: &Context, title: &str, is_listed: fn(&Host) -> bool) -> PageResult {
-    cx.require(cx.has_rank(AdminRole::VIEWER))?;
     let search = cx.field("name").to_lowercase();
     let is_match = |host: &Host| {
         is_listed(host)
@@ -90,7 +89,6 @@ fn state(cx: &Context, host: &Host) -> Markup {
 }
 
 pub(crate) async fn show(cx: &Context) -> PageResult {
-    cx.require(cx.has_rank(AdminRole::VIEWER))?;
     let id = HostId(cx.id("host")?);
     let (host, evidence) =
         cx.site.read_store(move |store| Ok((store.host(id)?, store.evidence(id)?))).await?;
@@ -120,7 +118,7 @@ pub(crate) async fn show(cx: &Context) -> PageResult {
                 (command(cx, &format!("manyhands evidence {}", id.0)))
             }
         }
-        @if cx.has_rank(AdminRole::OPERATOR) && !host.is_forgotten() {
+        @if cx.may(rules::OPERATE) && !host.is_forgotten() {
             @if is_excluded(&host) { (form("pardon", cx.t("Pardon"), &reason)) }
             @let warning = cx.t("The host will get no more work. Its results are kept.");
             @if host.revoked.is_none() {
@@ -136,10 +134,12 @@ pub(crate) async fn update(cx: &Context) -> PageResult {
     let reason = cx.line("reason")?;
     let admin = cx.site.grid.admin();
     match cx.field("act") {
-        "pardon" => drop(admin.pardon(cx.request(v1::PardonRequest { host, reason })?).await?),
+        "pardon" => drop(
+            admin.pardon(cx.request("Admin/Pardon", v1::PardonRequest { host, reason })?).await?,
+        ),
         "revoke" => {
             let request = v1::RevokeRequest { what: Some(What::Host(host)), reason };
-            admin.revoke(cx.request(request)?).await?;
+            admin.revoke(cx.request("Admin/Revoke", request)?).await?;
         }
         _ => return Err(cx.not_found()),
     }

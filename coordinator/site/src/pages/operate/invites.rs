@@ -4,7 +4,7 @@ use bytes::Bytes;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::quantity;
 use manyhands_core::base::time::Timestamp;
-use manyhands_core::internal::AdminRole;
+use manyhands_core::internal::access::rules;
 use manyhands_net::link::Endpoint;
 use manyhands_proto::invite::Invite;
 use manyhands_proto::v1::revoke_request::What;
@@ -22,7 +22,8 @@ const PAGE_SIZE: u16 = 1_000;
 
 pub(crate) async fn list(cx: &Context) -> PageResult {
     let after = cx.id("from").map(|id: Digest| Bytes::copy_from_slice(&id.0)).unwrap_or_default();
-    let request = cx.request(v1::InvitesRequest { after, limit: PAGE_SIZE.into() })?;
+    let request =
+        cx.request("Admin/Invites", v1::InvitesRequest { after, limit: PAGE_SIZE.into() })?;
     let invites = cx.site.grid.admin().invites(request).await?.into_inner().invites;
     let id = |invite: &v1::Invited| {
         convert::digest("id", &invite.id).map(|id| id.to_string()).unwrap_or_default()
@@ -39,7 +40,7 @@ pub(crate) async fn list(cx: &Context) -> PageResult {
             td { time { (date_time(Timestamp(invite.expires_at_ms))) } }
             td { form.head method="post" action={ "/operate/invites/" (id(invite)) } {
                 (id(invite).get(..8).unwrap_or_default())
-                @if cx.has_rank(AdminRole::OPERATOR) { button.grave { (cx.t("Revoke")) } }
+                @if cx.may(rules::OPERATE) { button.grave { (cx.t("Revoke")) } }
             } }
         } }
     };
@@ -55,14 +56,13 @@ pub(crate) async fn list(cx: &Context) -> PageResult {
     let next = invites.get(usize::from(PAGE_SIZE) - 1).map(id);
     let create_form = form("invite", cx.t("Create an invite"), &fields);
     let content = html! {
-        @if cx.has_rank(AdminRole::OPERATOR) { section { (create_form) } }
+        @if cx.may(rules::OPERATE) { section { (create_form) } }
         section { (table(cx, cx.t("Invites"), &titles, &rows)) (next_page(cx, next)) }
     };
     Ok(frame::page(cx, cx.t("Invites"), &content))
 }
 
 pub(crate) async fn create(cx: &Context) -> PageResult {
-    cx.require(cx.has_rank(AdminRole::OPERATOR))?;
     let Endpoint::Pinned { address, key } = cx.site.info.invite.endpoint() else {
         return Err(Status::failed_precondition(cx.t("Invites require a coordinator with TLS.")));
     };
@@ -78,7 +78,8 @@ pub(crate) async fn create(cx: &Context) -> PageResult {
         uses_max: cx.number("uses")?.unwrap_or(1),
         expires_at_ms: clock::now().plus(lifetime).0,
     };
-    let token = cx.site.grid.admin().invite(cx.request(request)?).await?.into_inner().token;
+    let token =
+        cx.site.grid.admin().invite(cx.request("Admin/Invite", request)?).await?.into_inner().token;
     let invite = Invite::new(address.clone(), *key, token.parse().ok());
     let content = html! { section {
         p { (cx.t("Send this command to the person you are inviting. It is shown only once, \
@@ -91,7 +92,7 @@ pub(crate) async fn create(cx: &Context) -> PageResult {
 
 pub(crate) async fn revoke(cx: &Context) -> PageResult {
     let what = Some(What::Invite(Bytes::copy_from_slice(&cx.id::<Digest>("invite")?.0)));
-    let request = cx.request(v1::RevokeRequest { what, reason: String::new() })?;
+    let request = cx.request("Admin/Revoke", v1::RevokeRequest { what, reason: String::new() })?;
     cx.site.grid.admin().revoke(request).await?;
     Ok(layout::redirect_after_post("/operate/invites"))
 }

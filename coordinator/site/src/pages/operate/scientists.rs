@@ -5,6 +5,7 @@ use manyhands_core::base::key::Key;
 use manyhands_core::base::quantity;
 use manyhands_core::base::size::Size;
 use manyhands_core::internal::AdminRole;
+use manyhands_core::internal::access::rules;
 use manyhands_core::store::Store as _;
 use manyhands_proto::internal::WireAdminRole;
 use manyhands_proto::v1::revoke_request::What;
@@ -35,7 +36,8 @@ fn role(cx: &Context, rank: WireAdminRole) -> &str {
 
 pub(crate) async fn list(cx: &Context) -> PageResult {
     let after = cx.id("from").map(|key: Key| Bytes::copy_from_slice(&key.0)).unwrap_or_default();
-    let request = cx.request(v1::ScientistsRequest { after, limit: PAGE_SIZE.into() })?;
+    let request =
+        cx.request("Admin/Scientists", v1::ScientistsRequest { after, limit: PAGE_SIZE.into() })?;
     let scientists = cx.site.grid.admin().scientists(request).await?.into_inner().scientists;
     let key = |scientist: &v1::Scientist| convert::key("key", &scientist.key).ok();
     let owner = cx.site.info.identity.public_key();
@@ -63,7 +65,6 @@ pub(crate) async fn list(cx: &Context) -> PageResult {
 }
 
 pub(crate) async fn show(cx: &Context) -> PageResult {
-    cx.require(cx.has_rank(AdminRole::VIEWER))?;
     let key: Key = cx.id("key")?;
     let rows =
         cx.site.read_store(move |db| Ok((db.account(&key)?, db.jobs(Some(&key), None, 10)?)));
@@ -85,19 +86,20 @@ pub(crate) async fn show(cx: &Context) -> PageResult {
     } };
     let role_field = html! { label { (cx.t("Role")) select name="rank" { (roles) } } };
     let is_owner = key.0 == *cx.site.info.identity.public_key().as_bytes();
-    let may_edit = |rank| !account.is_revoked() && !is_owner && cx.has_rank(rank);
+    let may_edit = |rule| !account.is_revoked() && !is_owner && cx.may(rule);
+    let revocation = if account.role().is_some() { rules::APPOINT } else { rules::OPERATE };
     let warning = cx.t("This key will lose all access. Its jobs keep running.");
     let content = html! {
         @if account.is_revoked() { p.bad { (cx.t("revoked")) } }
         section {
             p { (cx.t("A share of 2 gets twice the computing time of a share of 1. Leave a field \
                 empty for no limit.")) }
-            @if cx.has_rank(AdminRole::OPERATOR) { (form("allot", cx.t("Save"), &quota_fields)) }
+            @if cx.may(rules::OPERATE) { (form("allot", cx.t("Save"), &quota_fields)) }
             @else { (facts(&quota.map(|(label, _, value)| (label, value)))) }
-            @if may_edit(AdminRole::OWNER) {
+            @if may_edit(rules::APPOINT) {
                 (form("appoint", cx.t("Change the role"), &role_field))
             }
-            @if may_edit(account.role_to_revoke()) {
+            @if may_edit(revocation) {
                 (confirm_form("revoke", cx.t("Revoke"), warning, &html! {}))
             }
         }
@@ -129,14 +131,22 @@ pub(crate) async fn update(cx: &Context) -> PageResult {
                 units_max: limit(cx.number("units")?),
                 stored_bytes_max: limit(stored?),
             };
-            admin.allot(cx.request(request)?).await?;
+            admin.allot(cx.request("Admin/Allot", request)?).await?;
         }
         "appoint" => {
-            admin.appoint(cx.request(v1::AppointRequest { key, rank: cx.id("rank")? })?).await?;
+            admin
+                .appoint(
+                    cx.request("Admin/Appoint", v1::AppointRequest { key, rank: cx.id("rank")? })?,
+                )
+                .await?;
         }
         "revoke" => {
             let what = Some(What::Scientist(key));
-            admin.revoke(cx.request(v1::RevokeRequest { what, reason: String::new() })?).await?;
+            admin
+                .revoke(
+                    cx.request("Admin/Revoke", v1::RevokeRequest { what, reason: String::new() })?,
+                )
+                .await?;
         }
         _ => return Err(cx.not_found()),
     }

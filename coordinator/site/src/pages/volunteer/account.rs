@@ -62,7 +62,6 @@ pub(crate) async fn page(cx: &Context) -> PageResult {
 }
 
 pub(crate) async fn handle(cx: &Context) -> PageResult {
-    cx.require_volunteer()?;
     let (title, content) = match cx.field("act") {
         "link" => (cx.t("Add a computer"), link(cx).await?),
         "recovery" => (cx.t("Recovery code"), recovery(cx).await?),

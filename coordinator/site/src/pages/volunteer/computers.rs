@@ -4,6 +4,7 @@ use manyhands_core::base::id::{HostId, VolunteerId};
 use manyhands_core::base::limits::PAGE_MAX;
 use manyhands_core::host::Host;
 use manyhands_core::host::volunteer::CodeKind;
+use manyhands_core::internal::access::Object;
 use manyhands_core::query::{self, Answer, Subject};
 use manyhands_core::store::Store as _;
 use manyhands_proto::identity::PublicKey;
@@ -139,8 +140,8 @@ pub(crate) async fn update(cx: &Context) -> PageResult {
     let (owner, id) = (cx.require_volunteer()?, HostId(cx.id("host")?));
     let rows = cx.site.read_store(move |store| Ok((store.host(id)?, store.hosts_of(owner, 2)?)));
     let (host, all) = rows.await?;
-    let host = host.filter(|host| host.owner() == owner && !host.is_forgotten());
-    let host = host.ok_or_else(|| cx.not_found())?;
+    let host = host.filter(|host| !host.is_forgotten()).ok_or_else(|| cx.not_found())?;
+    cx.check(Object::Account(host.owner())).map_err(|_forbidden| cx.not_found())?;
     match cx.field("act") {
         "pause" => send(cx, id, Action::Pause).await?,
         "resume" => send(cx, id, Action::Resume).await?,

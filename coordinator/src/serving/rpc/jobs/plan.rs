@@ -17,12 +17,13 @@ use tonic::Status;
 
 use super::submit::{self, Submission, UNSIGNED};
 use super::{index, versions, workflow};
+use crate::serving::rpc::access::Access;
 use crate::shared::Shared;
 
 /// Submits the stages of a request, each of which the caller has signed.
 pub(super) async fn submit_signed(
     shared: &Shared,
-    by: PublicKey,
+    by: &Access,
     mut request: v1::SubmitPlanRequest,
 ) -> Result<v1::SubmitPlanReply, Status> {
     if !(1..=STAGES_MAX).contains(&request.stages.len()) || request.sources.len() > READERS_MAX {
@@ -31,7 +32,11 @@ pub(super) async fn submit_signed(
         return Err(Status::invalid_argument(message));
     }
     let verify = |stage: &mut submit_plan_request::Stage| {
-        Submission::verify(by, stage.submit.take().unwrap_or_default(), !stage.excludes_browsers)
+        Submission::verify(
+            by.key,
+            stage.submit.take().unwrap_or_default(),
+            !stage.excludes_browsers,
+        )
     };
     let submissions = request.stages.iter_mut().map(verify).collect::<Result<_, _>>()?;
     submit(shared, by, request, submissions).await
@@ -64,15 +69,19 @@ pub(crate) async fn submit_upload(
             allows_browsers: !job.without_browsers.contains(manifest),
         });
     }
-    submit(shared, submitter, request, submissions).await
+    // The upload may have taken an hour, so the permission is checked again.
+    let access = Access::request(shared, submitter, "POST /submit").await?;
+    submit(shared, &access, request, submissions).await
 }
 
 async fn submit(
     shared: &Shared,
-    by: PublicKey,
+    by: &Access,
     request: v1::SubmitPlanRequest,
     submissions: Vec<Submission>,
 ) -> Result<v1::SubmitPlanReply, Status> {
+    let named = request.sources.iter().chain(&request.extends).copied().map(JobId);
+    by.check_own_jobs(shared, named.collect()).await?;
     let (stages, missing) = load(shared, &request, submissions).await?;
     if !missing.is_empty() {
         let missing = submit::missing_reply(&missing).missing;
@@ -179,7 +188,7 @@ async fn preview(
 
 /// A submission that is about to take effect.
 struct Plan<'a> {
-    by: PublicKey,
+    by: &'a Access,
     request: &'a v1::SubmitPlanRequest,
     found: &'a Versions,
 }

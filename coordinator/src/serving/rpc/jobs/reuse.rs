@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use manyhands_core::api::command::{Command, Extend, Submit};
-use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::id::JobId;
 use manyhands_core::job::reuse::{self, Mismatch, ReuseMap};
@@ -17,17 +16,14 @@ use crate::shared::{Shared, run_blocking, unexpected_reply};
 /// if the caller of `Extend` disconnected before the reply.
 const RECHECK: Duration = Duration::from_secs(10);
 
-/// Submits a job that reuses the results of `source`.
+/// Submits a job that reuses the results of `source`. The caller must be known to own that job,
+/// because a mismatch reveals something about it.
 pub(super) async fn extend(
     shared: &Shared,
     submit: Submit,
     source: JobId,
 ) -> Result<Reply, Status> {
     let row = shared.job(source).await?;
-    // Checked first, because a mismatch reveals something about the source.
-    if row.submitter != submit.submitter {
-        return Ok(Reply::Refused(Refusal::NotSubmitter(source)));
-    }
     let result = reuse::check(&shared.read_manifest(row.manifest).await?, &submit.manifest);
     result.map_err(|mismatch| refused(source, mismatch))?;
     let reply = shared.engine.call(Command::Extend(Box::new(Extend { submit, source }))).await;

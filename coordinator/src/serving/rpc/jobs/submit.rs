@@ -18,6 +18,7 @@ use tonic::Status;
 
 use super::{reuse, view};
 use crate::auth::engine_key;
+use crate::serving::rpc::access::Access;
 use crate::shared::{Shared, read_blob, run_blocking, status, unexpected_reply};
 use crate::storage::blobs::{BlobError, Blobs};
 use crate::storage::references::manifest_blobs;
@@ -37,11 +38,12 @@ pub(super) struct Options {
 /// Submits a job, or lists the blobs that must be uploaded first.
 pub(super) async fn submit(
     shared: &Shared,
-    submitter: PublicKey,
+    access: &Access,
     request: v1::SubmitRequest,
     options: Options,
 ) -> Result<v1::SubmitReply, Status> {
-    let submission = Submission::verify(submitter, request, options.allows_browsers)?;
+    access.check_own_jobs(shared, Vec::from_iter(options.source)).await?;
+    let submission = Submission::verify(access.key, request, options.allows_browsers)?;
     let Some((submit, missing)) = submission.load(shared).await? else {
         return Ok(missing_reply(&[submission.digest]));
     };

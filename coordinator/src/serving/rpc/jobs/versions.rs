@@ -4,17 +4,17 @@ use manyhands_core::base::id::JobId;
 use manyhands_core::job::Job;
 use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_core::query::Versions;
-use manyhands_proto::identity::PublicKey;
 use tonic::Status;
 
 use super::workflow;
+use crate::serving::rpc::access::Access;
 use crate::shared::Shared;
 
 /// Cancels the running versions, except the stages that the new one has too. Waits until they have
 /// ended, so that all their results can be reused and their quota is free.
 pub(super) async fn replace(
     shared: &Shared,
-    by: PublicKey,
+    by: &Access,
     versions: &Versions,
 ) -> Result<(), Status> {
     let is_replaced = |job: &Job| !versions.keeps(job);
@@ -29,7 +29,7 @@ pub(super) async fn replace(
 }
 
 /// Resumes an unchanged stage, or its expansion, if that was cancelled. Returns whether it was.
-pub(super) async fn resume(shared: &Shared, by: PublicKey, id: JobId) -> Result<bool, Status> {
+pub(super) async fn resume(shared: &Shared, by: &Access, id: JobId) -> Result<bool, Status> {
     let id = shared.job(id).await?.current_expansion().unwrap_or(id);
     let is_cancelled = shared.job(id).await?.is_cancelled();
     if is_cancelled {
@@ -41,7 +41,7 @@ pub(super) async fn resume(shared: &Shared, by: PublicKey, id: JobId) -> Result<
 /// Removes the jobs that a refused submission has created, which are in dependency order.
 pub(super) async fn roll_back(
     shared: &Shared,
-    by: PublicKey,
+    by: &Access,
     created: &[JobId],
 ) -> Result<(), Status> {
     for id in created.iter().rev().copied() {

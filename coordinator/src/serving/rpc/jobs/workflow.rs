@@ -11,15 +11,14 @@ use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::id::JobId;
 use manyhands_core::base::key::Key;
-use manyhands_core::internal::AdminRole;
+use manyhands_core::internal::access::{Object, rules};
 use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_core::job::{Job, JobState};
 use manyhands_core::query;
-use manyhands_proto::identity::PublicKey;
 use tokio::time::timeout;
 use tonic::Status;
 
-use crate::auth::engine_key;
+use crate::serving::rpc::access::Access;
 use crate::shared::{Shared, status, unexpected_reply};
 
 /// Not every change of a job is announced, so a waiting call also polls.
@@ -28,11 +27,11 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Groups submitted jobs into a workflow, and returns its id. With a name, that is a new number.
 pub(super) async fn define(
     shared: &Shared,
-    by: PublicKey,
+    caller: &Access,
     name: Option<String>,
     stages: Vec<(JobId, Vec<String>)>,
 ) -> Result<JobId, Status> {
-    let command = Command::DefineWorkflow(DefineWorkflow { by: engine_key(by), stages, name });
+    let command = Command::DefineWorkflow(DefineWorkflow { by: caller.engine_key(), stages, name });
     match shared.execute(command).await? {
         Reply::WorkflowDefined(job) => Ok(job),
         _ => Err(unexpected_reply()),
@@ -48,8 +47,7 @@ pub(super) async fn stages(shared: &Shared, job: Job) -> Result<Vec<Job>, Status
 }
 
 /// The job whose results a number stands for.
-pub(super) async fn last_stage(shared: &Shared, id: JobId) -> Result<Job, Status> {
-    let job = shared.job(id).await?;
+pub(super) async fn last_stage(shared: &Shared, job: Job) -> Result<Job, Status> {
     if job.is_header() { shared.read(|store| query::last_stage(store, job)).await } else { Ok(job) }
 }
 
@@ -80,21 +78,22 @@ async fn exclusive_stages(
 /// Runs a command about a job. An operator may run it on behalf of the job's submitter.
 async fn execute_as(
     shared: &Shared,
-    caller: PublicKey,
+    caller: &Access,
     id: JobId,
     command: impl FnOnce(JobId, Key) -> Command,
 ) -> Result<Reply, Status> {
-    let by = engine_key(caller);
-    let submitter = shared.job(id).await?.submitter;
-    if submitter == by || shared.callers.admin_role(caller).await? < Some(AdminRole::OPERATOR) {
+    let by = caller.engine_key();
+    let job = shared.job(id).await?;
+    caller.check(rules::MANAGE_JOB, Object::Job(&job))?;
+    if job.submitter == by {
         return shared.execute(command(id, by)).await;
     }
-    let admin = Administer { by, command: command(id, submitter) };
+    let admin = Administer { by, command: command(id, job.submitter) };
     shared.execute(Command::Administer(Box::new(admin))).await
 }
 
 /// Cancels a job, or the stages of a workflow that no other job needs.
-pub(super) async fn cancel(shared: &Shared, caller: PublicKey, id: JobId) -> Result<(), Status> {
+pub(super) async fn cancel(shared: &Shared, caller: &Access, id: JobId) -> Result<(), Status> {
     cancel_where(shared, caller, id, |_| true).await.map(drop)
 }
 
@@ -102,7 +101,7 @@ pub(super) async fn cancel(shared: &Shared, caller: PublicKey, id: JobId) -> Res
 /// first, so that they do not fail for lack of inputs.
 pub(super) async fn cancel_where(
     shared: &Shared,
-    caller: PublicKey,
+    caller: &Access,
     id: JobId,
     filter: impl Fn(&Job) -> bool,
 ) -> Result<Vec<JobId>, Status> {
@@ -120,7 +119,7 @@ pub(super) async fn cancel_where(
 /// Returns the deleted jobs. Keeps stages that another job reads or that are workflows.
 pub(super) async fn delete(
     shared: &Shared,
-    by: PublicKey,
+    caller: &Access,
     id: JobId,
 ) -> Result<Vec<JobId>, Status> {
     let stages = exclusive_stages(shared, id, |_| true).await?;
@@ -131,7 +130,7 @@ pub(super) async fn delete(
     for stage in stages {
         if stage.id == id || shared.job(stage.id).await?.needed_by().is_none() {
             let delete = |job, by| Command::Delete(Delete { job, by });
-            let reply = execute_as(shared, by, stage.id, delete).await?;
+            let reply = execute_as(shared, caller, stage.id, delete).await?;
             let Reply::Deleted = reply else { return Err(unexpected_reply()) };
             deleted.push(stage.id);
         }
@@ -140,7 +139,7 @@ pub(super) async fn delete(
 }
 
 /// Adjusts the stages that have not ended, or the job itself if all have.
-pub(super) async fn adjust(shared: &Shared, by: PublicKey, adjust: Adjust) -> Result<(), Status> {
+pub(super) async fn adjust(shared: &Shared, caller: &Access, adjust: Adjust) -> Result<(), Status> {
     let stages = stages(shared, shared.job(adjust.job).await?).await?;
     let mut open: Vec<_> = stages.iter().filter(|job| !job.is_ended()).map(|job| job.id).collect();
     if open.is_empty() {
@@ -148,7 +147,7 @@ pub(super) async fn adjust(shared: &Shared, by: PublicKey, adjust: Adjust) -> Re
     }
     for stage in open {
         let command = |job, by| Command::Adjust(Adjust { job, by, ..adjust });
-        let reply = execute_as(shared, by, stage, command).await?;
+        let reply = execute_as(shared, caller, stage, command).await?;
         let Reply::Adjusted = reply else { return Err(unexpected_reply()) };
     }
     Ok(())
@@ -158,7 +157,7 @@ pub(super) async fn adjust(shared: &Shared, by: PublicKey, adjust: Adjust) -> Re
 /// lower. It is an error if there is no such stage.
 pub(super) async fn retry(
     shared: &Shared,
-    caller: PublicKey,
+    caller: &Access,
     id: JobId,
     is_stage_only: bool,
     raised: RaisedLimits,
@@ -169,11 +168,6 @@ pub(super) async fn retry(
     stages.retain(|stage| !is_stage_only || stage.id == id);
     let mut limits = vec![Ok(raised); stages.len()];
     for (stage, limits) in stages.iter().zip(&mut limits).filter(|_| !raised.is_empty()) {
-        if stage.submitter != engine_key(caller)
-            && shared.callers.admin_role(caller).await? < Some(AdminRole::OPERATOR)
-        {
-            return Err(status::refused(&Refusal::NotSubmitter(id)));
-        }
         *limits =
             raised.check(shared.read_manifest(stage.manifest).await?.draft()).map(|()| raised);
     }

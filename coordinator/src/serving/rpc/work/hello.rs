@@ -10,6 +10,7 @@ use manyhands_core::base::id::ReplicaId;
 use manyhands_core::base::key::Key;
 use manyhands_core::base::limits::LEASES_PER_HOST_MAX;
 use manyhands_core::host::Host;
+use manyhands_core::internal::access::Denial;
 use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::store::Store as _;
 use manyhands_core::worker::retry::return_within;
@@ -38,15 +39,12 @@ const GROWTH_MAX: u64 = 10;
 /// every lease that an older stream was granted.
 pub(super) async fn register(
     shared: &Shared,
-    Caller { key, block, is_browser }: Caller,
+    &Caller { key, block, .. }: &Caller,
     capabilities: Option<v1::Capabilities>,
     process: Vec<u8>,
 ) -> Result<(Host, HostConnection), Status> {
     let key = engine_key(key);
     let host = read_host(shared, key).await?;
-    if host.capabilities.is_browser() && !is_browser {
-        return Err(Status::permission_denied("a worker cannot use a browser tab's key"));
-    }
     if let Some(response) = shared.hub.probe_other(host.id, &process)
         && let Ok(Ok(())) = tokio::time::timeout(PROBE_TIMEOUT, response).await
     {
@@ -84,7 +82,7 @@ pub(super) fn decode_capabilities(
 
 async fn read_host(shared: &Shared, key: Key) -> Result<Host, Status> {
     let host = shared.read(move |store| store.host_by_key(&key)).await?;
-    host.ok_or_else(|| Status::failed_precondition("this key has not joined the grid yet"))
+    host.ok_or_else(|| status::denied(Denial::NotEnrolled))
 }
 
 /// Sends the `Welcome`, handles the worker's claims, and reconciles its leases.

@@ -3,12 +3,13 @@
 use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::LeaseGrant;
 use manyhands_core::base::id::{ReplicaId, UnitId};
-use manyhands_core::base::key::Key;
+use manyhands_core::internal::access::Object;
 use manyhands_core::query;
 use manyhands_core::store::Store as _;
 use manyhands_proto::v1;
 use tonic::Status;
 
+use crate::serving::rpc::access::Access;
 use crate::shared::{Shared, status};
 
 /// The maximum size of the inputs in one message.
@@ -46,14 +47,17 @@ pub(super) async fn for_leases(
 /// A page of inputs, for the host that holds the lease.
 pub(super) async fn page(
     shared: &Shared,
-    key: Key,
+    access: &Access,
     request: v1::InputsRequest,
 ) -> Result<v1::UnitInputs, Status> {
     let replica = ReplicaId::try_from(request.replica.unwrap_or_default()).map_err(status::wire)?;
+    let access = access.clone();
     let lookup = shared.reader.read_unflushed(move |store| {
-        match store.host_by_key(&key)?.is_some_and(|host| host.lease(replica).is_some()) {
-            true => query::inputs(store, replica.unit, request.from, MESSAGE_BYTES),
-            false => Ok(None),
+        let host = store.host_by_key(&access.engine_key())?;
+        let is_leased = host.is_some_and(|host| host.lease(replica).is_some());
+        match access.grant.check(Object::Unit { is_leased }) {
+            Ok(()) => query::inputs(store, replica.unit, request.from, MESSAGE_BYTES),
+            Err(_) => Ok(None),
         }
     });
     let page = lookup.await?;

@@ -34,7 +34,6 @@ pub(super) async fn export(shared: &Shared, key: PublicKey) -> Result<v1::KeptRe
 pub(crate) async fn erase(shared: &Shared, key: PublicKey) -> Result<v1::ForgetReply, Status> {
     let reply = shared.execute(Command::Forget(Forget { key: engine_key(key) })).await?;
     let Reply::Forgotten { host, is_new } = reply else { return Err(unexpected_reply()) };
-    shared.callers.invalidate(key);
     shared.peers.leave(key);
     let departed = shared
         .read(move |store| departed_volunteers(store, store.host(host)?.map(|it| it.owner())));

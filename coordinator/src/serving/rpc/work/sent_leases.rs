@@ -32,6 +32,10 @@ impl SentLeases {
         }
     }
 
+    pub(super) fn replicas(&self) -> Vec<ReplicaId> {
+        self.sent.iter().copied().collect()
+    }
+
     pub(super) fn record_lost_reply(&mut self) {
         self.has_lost_reply = true;
     }

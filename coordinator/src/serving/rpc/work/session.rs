@@ -24,6 +24,7 @@ use tonic::Status;
 use super::demand::Demand;
 use super::reports::{Batch, Credit};
 use super::sent_leases::SentLeases;
+use crate::auth::AccessWatch;
 use crate::engine::{EngineError, HostConnection};
 use crate::shared::Shared;
 
@@ -34,11 +35,11 @@ pub(super) type Outbound = mpsc::Sender<Box<Result<v1::CoordinatorMessage, Statu
 pub(super) type CommandResult = Result<Option<Reply>, EngineError>;
 
 /// The worker or tab that opens a stream.
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 pub(super) struct Caller {
     pub(super) key: PublicKey,
     pub(super) block: Option<AddressBlock>,
-    pub(super) is_browser: bool,
+    pub(super) access: AccessWatch,
 }
 
 /// What a command in flight is for.

@@ -11,7 +11,6 @@ use std::time::Duration;
 use futures_util::stream::FuturesOrdered;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use manyhands_core::api::command::{Command, Report};
-use manyhands_core::api::refusal::Refusal;
 use manyhands_core::api::reply::{Reply, Reported};
 use manyhands_core::base::id::{JobId, ReplicaId};
 use manyhands_core::host::availability::AvailabilityForecast;
@@ -30,6 +29,7 @@ use super::reports::{Batch, Credit, Validated};
 use super::sent_leases::SentLeases;
 use super::session::{Caller, CommandResult, Outbound, OwnerChannel, Purpose, Session};
 use super::{claims, hello, leases, reports};
+use crate::auth::{AccessError, AccessWatch};
 use crate::engine::EngineError;
 use crate::serving::rpc::types::check_length;
 use crate::shared::{Shared, notices_for, status, unexpected_reply};
@@ -60,7 +60,7 @@ pub(super) async fn serve(
     };
     let process = greeting.process.iter().copied().take(PROCESS_BYTES).collect();
     let (host, connection) =
-        Box::pin(hello::register(&shared, caller, greeting.capabilities, process)).await?;
+        Box::pin(hello::register(&shared, &caller, greeting.capabilities, process)).await?;
     let engine = shared.engine.clone();
     let superseded = connection.superseded.clone();
     let mut session = Session {
@@ -84,7 +84,7 @@ pub(super) async fn serve(
     session.announce_presence().await?;
     Box::pin(hello::welcome(&mut session, &host, greeting.held, greeting.claims)).await?;
     session.request_missed_assignment().await?;
-    let result = session.run(inbound).await;
+    let result = session.run(inbound, &caller.access).await;
     if session.owner.is_controlled && !superseded.is_cancelled() {
         Box::pin(session.store_status(v1::RemoteStatus::default())).await;
     }
@@ -97,11 +97,9 @@ pub(super) async fn serve(
 }
 
 impl Session {
-    async fn run(&mut self, mut inbound: Inbound) -> Result<(), Status> {
+    async fn run(&mut self, mut inbound: Inbound, access: &AccessWatch) -> Result<(), Status> {
         let draining = self.shared.draining.clone();
         let superseded = self.connection.superseded.clone();
-        let dismissed = self.connection.dismissed.clone(); // cancelled if the host's data is erased
-        let erased = Refusal::HostForgotten(self.host);
         let mut is_draining = false;
         let mut notices = self.shared.notices.subscribe();
         let mut lost_blobs = self.shared.repairs.request.subscribe();
@@ -118,7 +116,7 @@ impl Session {
                 () = superseded.cancelled() => {
                     return Err(Status::aborted("this host has opened a newer connection"));
                 }
-                () = dismissed.cancelled() => return Err(status::refused(&erased)),
+                () = access.changed() => Box::pin(self.check_access(access)).await?,
                 message = inbound.try_next(), if can_submit => match message? {
                     Some(message) => Box::pin(self.handle_message(message)).await?,
                     None => break,
@@ -165,6 +163,24 @@ impl Session {
             Box::pin(self.handle_reply(purpose, result)).await?;
         }
         Ok(())
+    }
+
+    /// Fails if the host has lost its access. It is first told which reports were stored, and to
+    /// stop its other units.
+    async fn check_access(&mut self, access: &AccessWatch) -> Result<(), Status> {
+        let Err(error) = access.check().await else { return Ok(()) };
+        if matches!(error, AccessError::Denied(_)) {
+            while let Some((purpose, result)) = self.in_flight.next().await {
+                if matches!(purpose, Purpose::Report(_)) {
+                    self.handle_reply(purpose, result).await?;
+                }
+            }
+            let replicas = self.sent.replicas();
+            if !replicas.is_empty() {
+                self.abort(replicas).await?;
+            }
+        }
+        Err(error.into())
     }
 
     async fn handle_message(&mut self, message: v1::WorkerMessage) -> Result<(), Status> {

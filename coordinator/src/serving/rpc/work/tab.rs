@@ -103,7 +103,8 @@ impl Tab {
         let (outbound, mut replies) = mpsc::channel(QUEUE_MAX);
         let hello = v1::WorkerMessage { message: Some(v1::worker_message::Message::Hello(hello)) };
         let inbound = stream::iter([hello]).chain(ReceiverStream::new(inbound)).map(Ok).boxed();
-        let caller = Caller { key, block: self.block, is_browser: true };
+        let access = self.shared.callers.authorise_stream(Some(key), "Tab/Attach").await?;
+        let caller = Caller { key, block: self.block, access };
         let session = super::stream::serve(Arc::clone(&self.shared), caller, inbound, outbound);
         let socket = self.socket.outbound.clone();
         let forward = async move {

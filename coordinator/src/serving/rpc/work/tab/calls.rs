@@ -6,6 +6,8 @@ use std::sync::Arc;
 
 use manyhands_core::base::digest::Digest;
 use manyhands_core::host::browser::TRANSFER_BYTES_MAX;
+use manyhands_core::internal::access::Object;
+use manyhands_core::store::Store as _;
 use manyhands_proto::browser::PART_BYTES_MAX;
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::v1::tab_call::Request;
@@ -16,10 +18,10 @@ use tonic::Status;
 use super::readable::Readable;
 use crate::auth::engine_key;
 use crate::clock;
+use crate::serving::rpc::access::Access;
 use crate::serving::rpc::uploads::{Upload, Uploader};
 use crate::serving::rpc::work::{inputs, personal_data};
 use crate::shared::{Shared, read_blob, status};
-use manyhands_core::store::Store as _;
 
 /// The maximum number of unfinished uploads per tab. A new one evicts the oldest.
 const UPLOADS_MAX: usize = 4;
@@ -40,11 +42,13 @@ impl Calls {
 
     pub(super) async fn handle(&mut self, request: Option<Request>) -> Result<Vec<u8>, Status> {
         let (shared, key) = (Arc::clone(&self.shared), self.key);
-        match request.ok_or_else(|| Status::invalid_argument("request: is missing"))? {
-            Request::Get(range) => self.get(range).await,
+        let request = request.ok_or_else(|| Status::invalid_argument("request: is missing"))?;
+        let access = Access::request(&shared, key, name(&request)).await?;
+        match request {
+            Request::Get(range) => self.get(&access, range).await,
             Request::Put(part) => self.put(part).await.map(|()| Vec::new()),
             Request::Inputs(page) => {
-                Ok(inputs::page(&shared, engine_key(key), page).await?.encode_to_vec())
+                Ok(inputs::page(&shared, &access, page).await?.encode_to_vec())
             }
             Request::Login(_) => Ok(self.login().await?.encode_to_vec()),
             Request::Kept(_) => Ok(personal_data::export(&shared, key).await?.encode_to_vec()),
@@ -86,14 +90,17 @@ impl Calls {
         Ok(())
     }
 
-    async fn get(&mut self, range: v1::GetRequest) -> Result<Vec<u8>, Status> {
+    async fn get(&mut self, access: &Access, range: v1::GetRequest) -> Result<Vec<u8>, Status> {
         let digest = convert::digest("digest", &range.digest).map_err(status::wire)?;
         if !(1..=PART_BYTES_MAX as u64).contains(&range.length) {
             return Err(Status::invalid_argument(format!(
                 "a browser tab must request between 1 and {PART_BYTES_MAX} bytes at a time"
             )));
         }
-        self.readable.check(&self.shared, engine_key(self.key), &digest).await?;
+        let is_leased = self.readable.contains(&self.shared, access.engine_key(), &digest).await?;
+        access.grant.check(Object::Unit { is_leased }).map_err(|_denial| {
+            Status::permission_denied("a browser may read only its own units' files")
+        })?;
         read_blob(&self.shared.blobs, digest, move |blobs| {
             let (mut reader, mut bytes) =
                 (blobs.read(&digest, range.offset, range.length)?, Vec::new());
@@ -103,5 +110,16 @@ impl Calls {
             Ok(bytes)
         })
         .await
+    }
+}
+
+/// A call's name in the access table.
+fn name(request: &Request) -> &'static str {
+    match request {
+        Request::Get(_) => "Tab/Get",
+        Request::Put(_) => "Tab/Put",
+        Request::Inputs(_) => "Tab/Inputs",
+        Request::Login(_) => "Tab/Login",
+        Request::Kept(_) => "Tab/Kept",
     }
 }

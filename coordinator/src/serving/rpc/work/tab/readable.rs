@@ -20,13 +20,13 @@ pub(super) struct Readable {
 }
 
 impl Readable {
-    /// Refuses a blob that belongs to no lease of the tab.
-    pub(super) async fn check(
+    /// Whether a blob belongs to a lease of the tab.
+    pub(super) async fn contains(
         &mut self,
         shared: &Shared,
         key: Key,
         digest: &Digest,
-    ) -> Result<(), Status> {
+    ) -> Result<bool, Status> {
         if !self.blobs.contains(digest) {
             let host = shared.reader.read_unflushed(move |store| store.host_by_key(&key)).await;
             let leases = host?.map(|host| host.leases).unwrap_or_default();
@@ -35,10 +35,7 @@ impl Readable {
                 *self = Self { blobs: unit_blobs(shared, &units).await?, units };
             }
         }
-        match self.blobs.contains(digest) {
-            true => Ok(()),
-            false => Err(Status::permission_denied("a browser may read only its own units' files")),
-        }
+        Ok(self.blobs.contains(digest))
     }
 }
 
