@@ -1,8 +1,9 @@
 //! The site's background tasks. Errors are logged where they occur, and the next round retries.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use manyhands_core::base::id::{HostId, VolunteerId};
 use manyhands_core::base::limits::JOBS_OPEN_MAX;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::store::Store as _;
@@ -10,16 +11,17 @@ use tokio::time::{Instant, sleep};
 use tonic::Status;
 
 use crate::clock;
+use crate::community::deletions::{self, Kind};
 use crate::community::totals::{DAY_MS, LedgerSums};
-use crate::community::{accounts, departed_volunteers, papers, profiles, totals};
+use crate::community::{accounts, papers, profiles, totals};
 use crate::grid::Notice;
 use crate::state::SiteState;
 use crate::widgets::day;
 
 const INTERVAL: Duration = Duration::from_secs(3);
 
-/// A merge is applied by its request. This interval covers requests that were interrupted.
-const MERGE_INTERVAL: Duration = Duration::from_secs(60);
+/// A merge or an erasure is applied by its request. This interval covers interrupted requests.
+const ACCOUNTS_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Ledger rows per query. Visitors' queries wait while it runs.
 const ROWS_PER_READ: usize = 10_000;
@@ -35,10 +37,10 @@ pub(crate) async fn follow_ledger(site: &SiteState) {
     while reconcile(site).await.is_err() {
         sleep(INTERVAL).await;
     }
-    let mut merged_at = Instant::now();
+    let mut applied_at = Instant::now();
     loop {
-        if merged_at.elapsed() >= MERGE_INTERVAL && apply_merges(site).await.is_ok() {
-            merged_at = Instant::now();
+        if applied_at.elapsed() >= ACCOUNTS_INTERVAL && apply_account_changes(site).await.is_ok() {
+            applied_at = Instant::now();
         }
         if add_new_rows(site).await.unwrap_or(0) < ROWS_PER_WRITE {
             sleep(INTERVAL).await;
@@ -57,16 +59,36 @@ async fn reconcile(site: &SiteState) -> Result<(), Status> {
     if summed > head.rows || applied.keys().any(|volunteer| !merged.contains_key(volunteer)) {
         site.community.write(totals::clear).await?;
     }
+    apply_account_changes(site).await
+}
+
+/// Applies the merges and erasures that the engine has committed and the community database lacks.
+pub(crate) async fn apply_account_changes(site: &SiteState) -> Result<(), Status> {
     apply_merges(site).await?;
-    for host in site.community.read(|db| accounts::computers(db, false)).await? {
-        if site.read_store(move |store| store.host(host)).await?.is_none_or(|it| it.is_forgotten())
-        {
-            site.community.erase_computer(host).await?;
-        }
+    // Reading the hosts last ensures that one that enrols meanwhile is not taken for erased.
+    let computers = site.community.read(|db| accounts::computers(db, false)).await?;
+    let mut departed = site.community.read(profiles::volunteers).await?;
+    let stored = site.read_store(|store| Ok((store.last_ids()?, store.host_owners()?)));
+    let (last, live) = stored.await?;
+    let (hosts, owners): (BTreeSet<_>, BTreeSet<_>) = live.into_iter().unzip();
+    for host in computers.into_iter().filter(|host| !hosts.contains(host)) {
+        site.community.erase_computer(host).await?;
     }
-    let volunteers = site.community.read(profiles::volunteers).await?;
-    let departed = site.read_store(|store| departed_volunteers(store, volunteers)).await?;
-    site.community.erase_profiles(departed).await
+    departed.retain(|volunteer| !owners.contains(volunteer));
+    if !departed.is_empty() {
+        // A volunteer who was merged just now has no hosts either, but their name must move.
+        apply_merges(site).await?;
+        site.community.erase_profiles(departed).await?;
+    }
+    if !site.community.read(deletions::is_backfilled).await? {
+        // Nothing shows which of these were exported, so all of them get a tombstone.
+        let volunteers = (1..=last.volunteer).filter(|id| !owners.contains(&VolunteerId(*id)));
+        let hosts = (1..=last.host).filter(|id| !hosts.contains(&HostId(*id)));
+        let volunteers = volunteers.map(|id| (Kind::Volunteer, id));
+        let erased: Vec<_> = volunteers.chain(hosts.map(|id| (Kind::Host, id))).collect();
+        site.community.write(move |db| deletions::backfill(db, &erased)).await?;
+    }
+    Ok(())
 }
 
 /// Moves the totals and profiles of the volunteers that the engine has merged.

@@ -5,6 +5,7 @@
 //! wait for it.
 
 pub(crate) mod accounts;
+pub(crate) mod deletions;
 pub(crate) mod papers;
 pub(crate) mod profiles;
 pub(crate) mod showcases;
@@ -60,6 +61,7 @@ impl Community {
             let steps = [
                 include_str!("community/0001_start.sql"),
                 include_str!("community/0002_accounts.sql"),
+                include_str!("community/0003_deletions.sql"),
             ];
             Migrations::new(steps.map(M::up).into()).to_latest(&mut db)?;
             Ok(db)

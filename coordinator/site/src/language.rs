@@ -108,10 +108,10 @@ mod tests {
     fn every_old_key_overrides_its_current_string() {
         let (renamed, german) = (parse(RENAMED_KEYS).unwrap(), parse(GERMAN).unwrap());
         let folder = tempfile::tempdir().unwrap();
-        let overrides: String = renamed.keys().map(|old| format!("{old:?} = {old:?}\n")).collect();
-        fs::write(folder.path().join("words.de.toml"), overrides).unwrap();
-        let language = Languages::read(folder.path()).unwrap().choose("de");
+        // One at a time, because a string that was reworded twice has two old keys.
         for (old, new) in &renamed {
+            fs::write(folder.path().join("words.de.toml"), format!("{old:?} = {old:?}\n")).unwrap();
+            let language = Languages::read(folder.path()).unwrap().choose("de");
             assert!(german.contains_key(new) && !german.contains_key(old), "{old}");
             assert_eq!(old.matches("{}").count(), new.matches("{}").count(), "{old}");
             assert_eq!(language.t(new), old.as_str());

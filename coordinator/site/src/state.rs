@@ -5,8 +5,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use manyhands_core::base::digest::Digest;
+use manyhands_core::base::id::{HostId, VolunteerId};
 use manyhands_core::job::manifest::Manifest;
-use manyhands_core::store::StoreError;
+use manyhands_core::store::{Store as _, StoreError};
 use manyhands_store::SqlStore;
 use tokio::sync::{Mutex, Semaphore, oneshot, watch};
 use tonic::Status;
@@ -60,6 +61,11 @@ impl SiteState {
         let query = move |store: &SqlStore| query(store).map(|rows| drop(sender.send(rows)));
         self.grid.read_store(Box::new(query)).await?;
         rows.await.map_err(|error| Status::internal(error.to_string()))
+    }
+
+    /// All of a volunteer's hosts that are not erased.
+    pub(crate) async fn hosts_of(&self, owner: VolunteerId) -> Result<Vec<HostId>, Status> {
+        self.read_store(move |store| store.hosts_of(owner, usize::MAX)).await
     }
 
     /// Returns a manifest from the cache. The lock lets only one miss load at a time.

@@ -1,12 +1,14 @@
 //! Internal to Manyhands: only our own crates may use this module, and any release may change it.
 //!
-//! It gives the usual terms to released names that cannot be changed.
+//! It has queries for the website, and the usual terms for released names that cannot be changed.
 
-use manyhands_core::base::id::{HostId, UnitId};
+use manyhands_core::base::id::{HostId, UnitId, VolunteerId};
 use manyhands_core::job::Job;
 use manyhands_core::store::{Store, StoreError};
 
+use crate::codec::unsigned;
 use crate::postgres::Outage;
+use crate::sql::Queries as _;
 use crate::store::SqlStore;
 
 impl SqlStore {
@@ -18,6 +20,14 @@ impl SqlStore {
     /// Calls [`Store::jobs_swept`].
     pub fn jobs_being_swept(&self, limit: usize) -> Result<Vec<Job>, StoreError> {
         self.jobs_swept(limit)
+    }
+
+    /// Each host that is not erased, with its current owner.
+    pub fn host_owners(&self) -> Result<Vec<(HostId, VolunteerId)>, StoreError> {
+        let sql = "select id, volunteer from host where forgotten = 0";
+        self.connection.list(sql, (), |(host, owner)| {
+            Ok((HostId(unsigned("host id", host)?), VolunteerId(unsigned("volunteer id", owner)?)))
+        })
     }
 }
 

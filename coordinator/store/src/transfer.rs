@@ -61,6 +61,11 @@ pub const ENGINE: [Table; 16] = [
 /// The tables of `site.db`.
 #[must_use]
 pub fn site() -> Vec<Table> {
+    let added = [table("deletion", 2, "kind, id, at"), table("deletion_backfill", 1, "at")];
+    site_without_deletions().into_iter().chain(added).collect()
+}
+
+pub(crate) fn site_without_deletions() -> Vec<Table> {
     let added = [
         table("merged", 1, "volunteer, owner"),
         table("computer", 1, "host, name, is_listed"),

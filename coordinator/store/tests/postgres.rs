@@ -171,6 +171,7 @@ fn migration_repairs_unit_counts() {
         .map(|table| format!("alter table {table} drop constraint {table}_pkey;"));
     let undo = keys.concat()
         + "drop table claim, result, merged, computer, showcase, remote; drop index job_by_manifest;
+           drop table deletion, deletion_backfill;
            alter table volunteer drop merged_into, drop link, drop link_expires_at, drop recovery;
            alter table job drop column unindexed, add unique (manifest);
            delete from manyhands_format where step > 1";
@@ -194,7 +195,7 @@ fn a_newer_format_and_an_unverified_server_are_refused() {
     migrate(&any_name).unwrap();
     let (without_authority, _) = any_name.split_once("&sslrootcert").unwrap();
     assert!(migrate(without_authority).unwrap_err().to_string().contains("certificate"));
-    psql(&text, "insert into manyhands_format select generate_series(6, 99)");
+    psql(&text, "insert into manyhands_format select generate_series(7, 99)");
     assert!(migrate(&text).unwrap_err().to_string().contains("format 99"));
 }
 

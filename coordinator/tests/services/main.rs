@@ -15,6 +15,7 @@ mod restart;
 mod self_assigned;
 mod signed_in;
 mod site;
+mod statistics;
 mod swarm;
 mod tab;
 mod untrusted;

@@ -171,6 +171,9 @@ test("two accounts merge, and the statistics have only what is public", async (t
   assert.deepEqual(await json(grid, "/stats/user.json"), []);
   await saveProfile(grid, desktop, NAME, "Zürich");
   await saveProfile(grid, laptop, NAME, "Zürich".normalize("NFD"));
+  // A team is exported once the totals, which follow the ledger in the background, have its credit.
+  const hasTeam = async () => (await (await fetch("/stats/team.json")).json()).length > 0;
+  await laptop.waitForFunction(hasTeam, { polling: 500, timeout: 60_000 });
   assert.deepEqual((await json(grid, "/stats/team.json")).map((team) => team.nusers), [2]);
 
   const link = await createSecret(grid, desktop, "link");

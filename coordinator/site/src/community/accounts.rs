@@ -6,6 +6,7 @@
 use manyhands_core::base::id::{HostId, VolunteerId};
 use manyhands_store::sql::{Queries as _, Result, Sql, params};
 
+use super::deletions::{self, Kind};
 use super::profiles::{self, Profile};
 use super::totals;
 use crate::async_sql::count;
@@ -27,13 +28,38 @@ pub(crate) fn computer(db: &dyn Sql, host: HostId) -> Result<Computer> {
 }
 
 pub(crate) fn set_computer(db: &dyn Sql, host: HostId, computer: &Computer) -> Result<()> {
+    db.atomically(|| write_computer(db, host, computer))?;
+    db.purge_log()
+}
+
+fn write_computer(db: &dyn Sql, host: HostId, new: &Computer) -> Result<()> {
+    deletions::update(db, Kind::Host, host.0, computer(db, host)?.is_listed, new.is_listed)?;
     let host = host.0.cast_signed();
     let sql = "insert into computer values (?1, ?2, ?3)
         on conflict (host) do update set name = ?2, is_listed = ?3";
-    match *computer == Computer::default() {
+    match *new == Computer::default() {
         true => db.execute("delete from computer where host = ?1", [host])?,
-        false => db.execute(sql, params![host, computer.name, computer.is_listed])?,
+        false => db.execute(sql, params![host, new.name, new.is_listed])?,
     };
+    Ok(())
+}
+
+/// Replaces the profile of the owner of `hosts`. Removing the name also unlists them, because
+/// statistics sites know whose they are.
+pub(crate) fn set_profile(
+    db: &dyn Sql,
+    id: VolunteerId,
+    hosts: &[HostId],
+    profile: &Profile,
+) -> Result<()> {
+    db.atomically(|| {
+        if profile.name.is_empty() && !profiles::get(db, id)?.name.is_empty() {
+            for host in hosts {
+                write_computer(db, *host, &Computer { is_listed: false, ..computer(db, *host)? })?;
+            }
+        }
+        profiles::write(db, id, profile)
+    })?;
     db.purge_log()
 }
 

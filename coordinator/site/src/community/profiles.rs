@@ -6,6 +6,7 @@ use manyhands_core::store::Store;
 use manyhands_store::sql::{Queries as _, Result, Sql, params};
 use unicode_normalization::UnicodeNormalization as _;
 
+use super::deletions::{self, Kind};
 use crate::async_sql::count;
 
 /// A volunteer's public details. An empty string means not set.
@@ -36,12 +37,14 @@ pub(crate) fn is_name_shared(db: &dyn Sql, id: VolunteerId, name: &str) -> Resul
 
 /// Replaces a profile, and purges the old one from the write-ahead log.
 pub(crate) fn set(db: &dyn Sql, id: VolunteerId, profile: &Profile) -> Result<()> {
-    write(db, id, profile)?;
+    db.atomically(|| write(db, id, profile))?;
     db.purge_log()
 }
 
-/// Replaces a profile. An existing team keeps its spelling.
+/// Replaces a profile. An existing team keeps its spelling. The caller provides the transaction.
 pub(super) fn write(db: &dyn Sql, id: VolunteerId, profile: &Profile) -> Result<()> {
+    let had_name = !get(db, id)?.name.is_empty();
+    deletions::update(db, Kind::Volunteer, id.0, had_name, !profile.name.is_empty())?;
     let id = id.0.cast_signed();
     if *profile == Profile::default() {
         db.execute("delete from profile where volunteer = ?1", [id])?;

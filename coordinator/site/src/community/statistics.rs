@@ -46,6 +46,13 @@ pub(crate) fn members(
     Ok(members)
 }
 
+/// The micro-credits of each volunteer who has any, with or without a name.
+pub(crate) fn credited(db: &dyn Sql) -> Result<Vec<(VolunteerId, u64)>> {
+    let sql = "select volunteer, credit from work
+        where period = 0 and volunteer > 0 and credit > 0";
+    db.list(sql, (), |(id, credit)| Ok((VolunteerId(count(id)), count(credit))))
+}
+
 /// Converts micro-credits.
 pub(crate) fn credits(micro: u64) -> f64 {
     micro as f64 / 1e6

@@ -242,6 +242,7 @@ mod tests {
         let db = rusqlite::Connection::open_in_memory().unwrap();
         db.execute_batch(include_str!("0001_start.sql")).unwrap();
         db.execute_batch(include_str!("0002_accounts.sql")).unwrap();
+        db.execute_batch(include_str!("0003_deletions.sql")).unwrap();
         // The 23rd day of a month.
         let now = Timestamp(1_798_000_000_000);
         for (days_ago, volunteer, micro_credits) in

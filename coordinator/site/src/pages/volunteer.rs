@@ -38,8 +38,10 @@ async fn owner(cx: &Context) -> Result<VolunteerId, tonic::Status> {
 pub(crate) async fn remove_name(cx: &Context) -> PageResult {
     let by = cx.key()?;
     let id = owner(cx).await?;
+    let hosts = cx.site.hosts_of(id).await?;
     let removal = cx.site.community.write(move |db| {
-        profiles::set(db, id, &Profile { name: String::new(), ..profiles::get(db, id)? })
+        let profile = Profile { name: String::new(), ..profiles::get(db, id)? };
+        accounts::set_profile(db, id, &hosts, &profile)
     });
     removal.await?;
     tracing::info!(%by, volunteer = id.0, "an administrator removed a volunteer's name");
@@ -84,7 +86,10 @@ pub(crate) async fn my_page(cx: &Context) -> PageResult {
         section {
             h2 { (cx.t("Name and team")) }
             p { (cx.t("If you enter a name, this page becomes public, except for the list of \
-                your machines. Clear the field to remove your name everywhere.")) }
+                your machines. Clear the field to remove your name from this site.")) }
+            p { (cx.t("Your name, team and credit are also exported to statistics sites. Clearing \
+                the name unlists your computers, and asks those sites to delete your data. This \
+                project cannot delete their copies.")) }
             (form("both", cx.t("Save"), &fields))
         }
         p.buttons {
@@ -103,9 +108,11 @@ pub(crate) async fn update_profile(cx: &Context) -> PageResult {
     let name = cx.line("name")?;
     let team = cx.line("team")?;
     let sets_name = cx.field("act") == "both";
+    let hosts = cx.site.hosts_of(id).await?;
     let update = cx.site.community.write(move |db| {
         let name = if sets_name { name } else { profiles::get(db, id)?.name };
-        profiles::set(db, id, &Profile { name, team: profiles::existing_team(db, team, id)? })
+        let team = profiles::existing_team(db, team, id)?;
+        accounts::set_profile(db, id, &hosts, &Profile { name, team })
     });
     update.await?;
     Ok(layout::redirect_after_post("/me"))

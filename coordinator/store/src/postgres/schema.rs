@@ -7,12 +7,13 @@ use crate::sql::{Queries as _, Result, Sql};
 use crate::transfer::{self, Table};
 
 /// Append only: a database's format is the number of migrations that it has run.
-const MIGRATIONS: [fn(&Postgres) -> Result<()>; 5] = [
+const MIGRATIONS: [fn(&Postgres) -> Result<()>; 6] = [
     |database| database.execute_batch(include_str!("../../migrations/postgres/0001_start.sql")),
     recount::repair_jobs,
     |database| database.execute_batch(include_str!("../../migrations/postgres/0003_keys.sql")),
     |database| database.execute_batch(include_str!("../../migrations/postgres/0004_reuse.sql")),
     |database| database.execute_batch(include_str!("../../migrations/postgres/0005_accounts.sql")),
+    |database| database.execute_batch(include_str!("../../migrations/postgres/0006_deletions.sql")),
 ];
 
 /// Takes the advisory lock that serialises concurrent migrations. Its key is "MHND" in ASCII.
@@ -72,7 +73,11 @@ impl Postgres {
 
     /// The site's tables in the format that this database has.
     pub fn site_tables(&self) -> Result<Vec<Table>> {
-        Ok(if self.format()? < 5 { transfer::SITE.to_vec() } else { transfer::site() })
+        Ok(match self.format()? {
+            ..5 => transfer::SITE.to_vec(),
+            5 => transfer::site_without_deletions(),
+            6.. => transfer::site(),
+        })
     }
 
     /// Applies this database's pending data migrations to a copy of its rows.

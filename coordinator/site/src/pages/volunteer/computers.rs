@@ -102,7 +102,8 @@ impl Row {
                 (field(cx.t("Name (only you see it)"), "label", name))
                 label.check {
                     input type="checkbox" name="listed" checked[self.computer.is_listed];
-                    (cx.t("List its credit, system and cores in the public statistics"))
+                    (cx.t("List its credit, system, cores and last active day in the public \
+                        statistics"))
                 }
                 button name="act" value="rename" { (cx.t("Save")) }
             }
