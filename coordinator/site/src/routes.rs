@@ -75,6 +75,8 @@ const ROUTES: &[Route] = routes! {
     GET "/me/certificate" volunteer::certificate;
     GET "/ledger.jsonl" ledger::download;
 
+    GET "/stats" stats::index;
+    GET "/stats/" stats::index;
     GET "/stats/{name}" stats::file;
     GET "/submit" submit::page;
     POST "/submit" submit::handle_upload;
