@@ -257,3 +257,21 @@ async fn name_form_mentions_the_export() {
         "{page}"
     );
 }
+
+#[tokio::test]
+async fn index_links_every_file_and_each_has_a_modification_time() {
+    let grid = Grid::with(with_site).await;
+    let page = Visitor::anonymous(&grid).get("/stats/").await;
+    let lists = ["user", "team", "host", "user_deleted", "host_deleted"];
+    let lists = lists.iter().flat_map(|name| [format!("{name}.gz"), format!("{name}.json")]);
+    for name in lists.chain(["tables.xml", "tables.json"].map(String::from)) {
+        assert!(page.contains(&format!("href=\"/stats/{name}\"")), "{name}: {page}");
+        let (head, _) = download(&grid, &name).await;
+        assert!(head.contains("last-modified: "), "{name}: {head}");
+    }
+    let (head, totals) = download(&grid, "tables.json").await;
+    let modified = head.lines().find_map(|line| line.strip_prefix("last-modified: ")).unwrap();
+    let modified = jiff::fmt::rfc2822::parse(modified).unwrap().timestamp().as_second();
+    assert_eq!(serde_json::from_str::<Value>(&totals).unwrap()["update_time"], modified);
+    assert_eq!(Visitor::anonymous(&grid).status("/stats/tables.gz").await, 404);
+}
