@@ -10,7 +10,7 @@ from typing import List
 
 from .._build.package import canonical
 from .._runtime import PLAIN_PACKAGE, runtimes
-from . import store
+from . import addresses, store
 from .builder import Builder
 
 FAILED, BAD_INPUT = 1, 2
@@ -42,9 +42,7 @@ def add(arguments: List[str], resources: contextlib.ExitStack) -> None:
     scratch = store.root() / ".scratch"
     scratch.mkdir(exist_ok=True)
     resources.callback(shutil.rmtree, scratch, ignore_errors=True)
-    builder = Builder(scratch, resources)
-    for argument in arguments:
-        builder.add(argument)
+    Builder(scratch, resources).add(*arguments)
 
 
 def remove(arguments: List[str], resources: contextlib.ExitStack) -> None:
@@ -64,7 +62,8 @@ def remove(arguments: List[str], resources: contextlib.ExitStack) -> None:
 
 def show(arguments: List[str], resources: contextlib.ExitStack) -> None:
     packages = (it.package for it in store.packages().values())
-    rows = [(it.name, it.version, it.origin or "(dependency)") for it in packages]
+    rows = [(it.name, it.version, addresses.redact(it.origin) or "(dependency)")
+            for it in packages]
     if not rows:
         return print("no packages are added; see `manyhands python add --help`")
     rows = [("NAME", "VERSION", "SOURCE"), *sorted(rows)]
@@ -80,7 +79,7 @@ def main(action: str, *arguments: str) -> int:
     except (KeyboardInterrupt, subprocess.CalledProcessError):  # the tool has shown its errors
         return FAILED
     except (OSError, RuntimeError, ValueError) as error:
-        print(f"error: {error}", file=sys.stderr)
+        print(addresses.redact(f"error: {error}"), file=sys.stderr)
         return BAD_INPUT if isinstance(error, ValueError) else FAILED
     return 0
 

@@ -33,10 +33,14 @@ def find() -> Path:
                        "install it with pip")
 
 
+def packages(sdk: Path) -> Dict[str, Package]:
+    """The packages of the runtimes, by name."""
+    found = (Package.read(path.parent) for path in sdk.glob(f"packages/*/{MANIFEST}"))
+    return {package.name: package for package in found}
+
+
 def compiled_packages(sdk: Path) -> Dict[str, Package]:
-    """The compiled packages of the runtimes, by name."""
-    packages = (Package.read(path.parent) for path in sdk.glob(f"packages/*/{MANIFEST}"))
-    return {package.name: package for package in packages if package.extensions}
+    return {name: package for name, package in packages(sdk).items() if package.extensions}
 
 
 def objects(sdk: Path) -> Dict[str, Path]:

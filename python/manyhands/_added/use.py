@@ -18,7 +18,7 @@ from .._build.link import link_program
 from .._build.package import LIBRARY, Package, sha256
 from .._runtime import Runtime
 from .._values import CannotTravel
-from . import sdk, store
+from . import addresses, installed, provenance, sdk, store
 
 
 @functools.lru_cache(maxsize=None)
@@ -33,7 +33,8 @@ def local_version(name: str) -> Optional[str]:
 def own_modules() -> FrozenSet[str]:
     """The top-level modules that were built from the scientist's own sources."""
     packages = (it.package for it in store.packages().values())
-    return frozenset(name for it in packages if it.sources for name in it.modules)
+    own = (it for it in packages if it.sources and (it.origin or it.extensions))
+    return frozenset(name for it in own for name in it.modules)
 
 
 @functools.lru_cache(maxsize=64)
@@ -58,24 +59,35 @@ def extended(runtime: Runtime, needs: AbstractSet[str]) -> Runtime:
     names = [name for name, it in entries.items() if not needs.isdisjoint(it.package.modules)]
     chosen = [it for _, it in sorted(store.closure(names, entries).items())
               if not runtime.modules.issuperset(it.package.modules)]
-    for package, _ in chosen:
-        check_is_current(package)
+    for added in chosen:
+        check_is_current(added)
     versions = {name: it.package.version for it in chosen for name in it.package.modules}
     return dataclasses.replace(runtime, added=tuple(it.folder for it in chosen),
                                modules=runtime.modules.union(versions),
                                versions={**runtime.versions, **versions})
 
 
-def check_is_current(package: Package) -> None:
+def changed_source(package: Package) -> Optional[str]:
+    """A source file that was edited or removed after the build."""
+    sources = package.sources.items()
+    return next((path for path, digest in sources if _runtime.digest(Path(path)) != digest), None)
+
+
+def check_is_current(added: store.Added) -> None:
     """Refuses a build that is older than what the scientist runs locally."""
-    advice = f"run `manyhands python add {shlex.quote(package.origin)}` again"
-    for path, digest in package.sources.items():
-        if _runtime.digest(Path(path)) != digest:
-            raise CannotTravel(f"{path} has changed since it was built for the sandbox; {advice}")
-    local = local_version(package.name)
+    package, record = added.package, provenance.read(added)
+    path, local = changed_source(package), local_version(package.name)
+    if path is not None:
+        argument = shlex.quote(addresses.display(record.address))
+        raise CannotTravel(f"{path} has changed since it was built for the sandbox; run "
+                           f"`manyhands python add {argument}` again")
     if package.origin and not package.sources and local not in (None, package.version):
         raise CannotTravel(f"{package.name} is version {local} here, but {package.version} was "
                            f"built for the sandbox; run `manyhands python add {package.name}`")
+    here = installed.find(package.name)
+    if here and local == package.version and not package.sources and not record.fits(here):
+        raise CannotTravel(f"the {package.name} {local} that is installed here is not the one "
+                           f"that was added; run `manyhands python add {package.name}`")
 
 
 def files_of(runtime: Runtime) -> List[Tuple[str, Path]]:
