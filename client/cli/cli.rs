@@ -29,6 +29,7 @@ use crate::command::log::Log;
 use crate::command::project::Project;
 use crate::command::python::Python;
 use crate::command::receipt::ShowReceipt;
+use crate::command::recipients::Recipients;
 use crate::command::retry::Retry;
 use crate::command::revoke::Revoke;
 use crate::command::scientist::Scientist;
@@ -79,6 +80,7 @@ pub(crate) enum Command {
     Why(Why),
     Receipt(ShowReceipt),
     Verify(Verify),
+    Recipients(Recipients),
     Ledger(Ledger),
     Site(Site),
     Join(Join),
@@ -108,9 +110,28 @@ const HELP_GROUPS: [(&str, &[&str]); 5] = [
     (
         "Run jobs",
         &[
-            "join", "cc", "python", "import", "check", "submit", "jobs", "watch", "graph", "fetch",
-            "hold", "release", "adjust", "cancel", "retry", "delete", "why", "receipt", "verify",
-            "ledger", "site",
+            "join",
+            "cc",
+            "python",
+            "import",
+            "check",
+            "submit",
+            "jobs",
+            "watch",
+            "graph",
+            "fetch",
+            "hold",
+            "release",
+            "adjust",
+            "cancel",
+            "retry",
+            "delete",
+            "why",
+            "receipt",
+            "verify",
+            "recipients",
+            "ledger",
+            "site",
         ],
     ),
     (

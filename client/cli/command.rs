@@ -22,6 +22,7 @@ pub(crate) mod log;
 pub(crate) mod project;
 pub(crate) mod python;
 pub(crate) mod receipt;
+pub(crate) mod recipients;
 pub(crate) mod retry;
 pub(crate) mod revoke;
 pub(crate) mod scientist;

@@ -110,6 +110,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<(), Failure> {
         Command::Watch(it) => it.run(context).await,
         Command::Graph(it) => it.run(context).await,
         Command::Why(it) => it.run(context).await,
+        Command::Recipients(it) => it.run(context).await,
         Command::Worker(it) => Box::pin(it.run(&context.for_worker())).await,
     }
 }

@@ -102,7 +102,13 @@ pub(crate) async fn invite(
     address: &Invite,
     request: v1::InviteRequest,
 ) -> Result<Invite, Failure> {
+    let has_group = !request.group.is_empty();
     let reply = session.admin().invite(request).await?.into_inner();
+    if has_group && reply.group.is_empty() {
+        return Err(
+            Failure::failed("the coordinator is too old for groups").hint("update it first")
+        );
+    }
     let token: Token = reply.token.parse().map_err(failure::invalid_response)?;
     match address.endpoint() {
         Endpoint::Pinned { address, key } => Ok(Invite::new(address.clone(), *key, Some(token))),

@@ -51,14 +51,14 @@ pub(crate) async fn upload(
     head: v1::PutHead,
     chunks: impl Stream<Item = v1::PutChunk> + Send + 'static,
 ) -> Option<()> {
-    let size_bytes = head.size_bytes;
+    let v1::PutHead { size_bytes, confidential, .. } = head;
     let v1::Presigned { url, upload } = presigned_url(transfers.presign_put(head).await)?;
     let timeout = WRITE_TIMEOUT + Duration::from_secs(size_bytes / SLOWEST_BYTES_PER_S);
     let client = client_builder().timeout(timeout).build().map_err(log_failure).ok()?;
     let body = Body::wrap_stream(chunks.map(|chunk| Ok::<_, std::io::Error>(chunk.data)));
     let response = client.put(url).header(CONTENT_LENGTH, size_bytes).body(body).send().await;
     response.and_then(Response::error_for_status).map_err(log_failure).ok()?;
-    transfers.finish_put(v1::FinishPutRequest { upload }).await.ok().map(drop)
+    transfers.finish_put(v1::FinishPutRequest { upload, confidential }).await.ok().map(drop)
 }
 
 /// `None` if the coordinator offers no URL. Earlier releases do not implement the RPC.

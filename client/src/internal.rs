@@ -2,7 +2,11 @@
 //!
 //! It gives the usual terms to released names that cannot be changed.
 
+use manyhands_net::link::Channel;
+use manyhands_proto::v1::confidentiality_client::ConfidentialityClient;
+
 use crate::job_file::JobFile;
+use crate::session::Session;
 
 pub use crate::fetch::FetchError::Taken as FolderInUse;
 pub use crate::ledger::ExportError::Taken as ExportTargetInUse;
@@ -11,5 +15,13 @@ impl JobFile {
     /// One-line warnings about likely mistakes in the job file.
     pub fn warnings(&self) -> &[String] {
         &self.doubts
+    }
+}
+
+impl Session {
+    /// A client of the `Confidentiality` service.
+    #[must_use]
+    pub fn confidentiality(&self) -> ConfidentialityClient<Channel> {
+        ConfidentialityClient::new(self.channel.clone())
     }
 }

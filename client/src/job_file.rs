@@ -40,6 +40,7 @@ mod program_cache;
 mod public;
 mod raw;
 mod resolve;
+mod restrictions;
 mod sandbox_profile;
 mod sheets;
 mod source;

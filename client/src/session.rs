@@ -19,7 +19,7 @@ const MESSAGE_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// A connection that is authenticated with one key.
 #[derive(Clone, Debug)]
 pub struct Session {
-    channel: link::Channel,
+    pub(crate) channel: link::Channel,
 }
 
 impl Session {

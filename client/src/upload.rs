@@ -87,17 +87,19 @@ pub async fn upload_missing(
     blobs: &BlobsClient<link::Channel>,
     local: impl IntoIterator<Item = LocalBlob>,
 ) -> Result<Uploaded, UploadError> {
-    upload_via(blobs, None, local).await
+    upload_via(blobs, None, local, false).await
 }
 
 /// The name in earlier releases.
 pub use self::upload_missing as put_missing;
 
 /// Like [`upload_missing`]. With `transfers`, large blobs may go directly to the bucket.
+/// Confidential blobs are kept from other members.
 pub(crate) async fn upload_via(
     blobs: &BlobsClient<link::Channel>,
     transfers: Option<Transfers>,
     local: impl IntoIterator<Item = LocalBlob>,
+    confidential: bool,
 ) -> Result<Uploaded, UploadError> {
     let local: BTreeMap<Digest, LocalBlob> = local.into_iter().map(|b| (b.digest, b)).collect();
     let missing = find_missing(blobs.clone(), &local).await?;
@@ -106,7 +108,11 @@ pub(crate) async fn upload_via(
         size_bytes: missing.iter().map(|blob| blob.size_bytes).sum(),
         present: local.len() - missing.len(),
     };
-    let tasks = missing.into_iter().map(|it| upload(blobs.clone(), transfers.clone(), it.clone()));
+    let tasks = missing.into_iter().map(|blob| {
+        let digest = Bytes::copy_from_slice(blob.digest.as_bytes());
+        let head = v1::PutHead { digest, size_bytes: blob.size_bytes, confidential };
+        upload(blobs.clone(), transfers.clone(), head, blob.clone())
+    });
     stream::iter(tasks).buffer_unordered(CONCURRENT_UPLOADS).try_collect::<()>().await?;
     Ok(summary)
 }
@@ -137,16 +143,17 @@ async fn find_missing(
 async fn upload(
     blobs: BlobsClient<link::Channel>,
     transfers: Option<Transfers>,
+    head: v1::PutHead,
     blob: LocalBlob,
 ) -> Result<(), UploadError> {
     if let Some(transfers) = transfers.filter(|_| blob.size_bytes >= direct::BYTES_MIN)
-        && Box::pin(upload_directly(transfers, &blob)).await.is_some()
+        && Box::pin(upload_directly(transfers, &head, &blob)).await.is_some()
     {
         return Ok(());
     }
     let mut backoff = Backoff::new();
     loop {
-        match try_upload(blobs.clone(), blob.clone()).await {
+        match try_upload(blobs.clone(), &head, blob.clone()).await {
             Err(UploadError::Refused(status)) if backoff.wait_if_rate_limited(&status).await => {}
             result => return result,
         }
@@ -154,29 +161,30 @@ async fn upload(
 }
 
 /// Errors are ignored: the fallback through the coordinator reports the cause.
-async fn upload_directly(transfers: Transfers, blob: &LocalBlob) -> Option<()> {
+async fn upload_directly(transfers: Transfers, head: &v1::PutHead, blob: &LocalBlob) -> Option<()> {
     let chunks = match &blob.content {
-        Content::Memory(bytes) => memory_chunks(blob, bytes.clone()).boxed(),
+        Content::Memory(bytes) => memory_chunks(head, bytes.clone()).boxed(),
         Content::File(path, key) => {
             let (file, cipher) = (File::open(path).await.ok()?, key.as_ref().map(Cipher::new));
-            file_chunks(blob, file, cipher, Arc::default()).boxed()
+            file_chunks(head, file, cipher, Arc::default()).boxed()
         }
     };
-    direct::upload(transfers, header_chunk(blob).head?, chunks).await
+    direct::upload(transfers, head.clone(), chunks).await
 }
 
 async fn try_upload(
     mut blobs: BlobsClient<link::Channel>,
+    head: &v1::PutHead,
     blob: LocalBlob,
 ) -> Result<(), UploadError> {
     let read_error = Arc::new(Mutex::new(None));
     let result = match &blob.content {
-        Content::Memory(bytes) => blobs.put(memory_chunks(&blob, bytes.clone())).await,
+        Content::Memory(bytes) => blobs.put(memory_chunks(head, bytes.clone())).await,
         Content::File(path, key) => {
             let read = |error| UploadError::Read { path: path.clone(), error };
             let file = File::open(path).await.map_err(read)?;
             let cipher = key.as_ref().map(Cipher::new);
-            blobs.put(file_chunks(&blob, file, cipher, Arc::clone(&read_error))).await
+            blobs.put(file_chunks(head, file, cipher, Arc::clone(&read_error))).await
         }
     };
     let Err(status) = result else { return Ok(()) };
@@ -195,27 +203,25 @@ async fn try_upload(
     }
 }
 
-fn header_chunk(blob: &LocalBlob) -> v1::PutChunk {
-    let digest = Bytes::copy_from_slice(blob.digest.as_bytes());
-    let head = v1::PutHead { digest, size_bytes: blob.size_bytes };
-    v1::PutChunk { head: Some(head), data: Bytes::new() }
+fn header_chunk(head: &v1::PutHead) -> v1::PutChunk {
+    v1::PutChunk { head: Some(head.clone()), data: Bytes::new() }
 }
 
 fn memory_chunks(
-    blob: &LocalBlob,
+    head: &v1::PutHead,
     mut bytes: Bytes,
 ) -> impl Stream<Item = v1::PutChunk> + Send + 'static {
     let chunks = std::iter::from_fn(move || {
         let data = bytes.split_to(bytes.len().min(CHUNK_BYTES));
         (!data.is_empty()).then_some(v1::PutChunk { head: None, data })
     });
-    stream::iter(std::iter::once(header_chunk(blob)).chain(chunks))
+    stream::iter(std::iter::once(header_chunk(head)).chain(chunks))
 }
 
 /// Streams a file, encrypted if there is a cipher. A gRPC request stream cannot carry an error, so
 /// a read error is stored in `read_error`, and the coordinator rejects the truncated blob.
 fn file_chunks(
-    blob: &LocalBlob,
+    head: &v1::PutHead,
     file: File,
     cipher: Option<Cipher>,
     read_error: Arc<Mutex<Option<io::Error>>>,
@@ -238,5 +244,5 @@ fn file_chunks(
             }
         }
     });
-    stream::iter([header_chunk(blob)]).chain(chunks)
+    stream::iter([header_chunk(head)]).chain(chunks)
 }

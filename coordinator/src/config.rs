@@ -50,6 +50,8 @@ pub struct Config {
     pub record: Option<PathBuf>,
     /// Whether any key may enrol as a host without an invite.
     pub open_enrolment: bool,
+    /// What applies to a job unless its file says otherwise.
+    pub jobs: JobDefaults,
     /// Networks whose hosts vote independently, even if they share a public address block.
     pub own_networks: Vec<Network>,
     /// How often workers renew their leases.
@@ -74,6 +76,13 @@ pub struct Config {
     pub peers: Sharing,
     /// Resource limits.
     pub limits: Limits,
+}
+
+/// What applies to a job unless its file says otherwise.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct JobDefaults {
+    /// Whether it is confidential.
+    pub confidential: bool,
 }
 
 /// Upload budgets for untrusted hosts.
@@ -307,6 +316,7 @@ fn apply_defaults(raw: RawConfig) -> Config {
         monitor: raw.monitor,
         record: raw.record,
         open_enrolment: raw.open_enrolment.unwrap_or(false),
+        jobs: JobDefaults { confidential: raw.confidential.unwrap_or(false) },
         own_networks: raw.own_networks,
         heartbeat: span(raw.heartbeat, 30),
         drain: span(raw.drain, 10),

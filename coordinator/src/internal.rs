@@ -5,3 +5,5 @@
 pub use crate::maintenance::backup::BackupError::NotOne as InvalidSource;
 pub use crate::maintenance::backup::BackupError::Other as BackupOfOtherGrid;
 pub use crate::maintenance::backup::BackupError::Taken as TargetNotEmpty;
+
+pub use crate::serving::site::announce_upload;

@@ -6,7 +6,7 @@ mod monitor;
 mod open_files;
 mod rpc;
 mod server;
-mod site;
+pub(crate) mod site;
 mod startup;
 
 pub use error::RunError;

@@ -2,6 +2,7 @@
 
 mod blocking;
 mod budgets;
+mod leased_blobs;
 mod notices;
 mod origin;
 mod peers;
@@ -21,7 +22,6 @@ use manyhands_core::job::manifest::Manifest;
 use manyhands_core::peer::SignedCoordinators;
 use manyhands_core::query::{Answer, Query};
 use manyhands_core::store::StoreError;
-use manyhands_proto::convert::{MANIFEST_BYTES_MAX, decode_manifest};
 use manyhands_proto::identity::Identity;
 use manyhands_site::{Community, RemoteControl, SessionStore};
 use manyhands_store::SqlStore;
@@ -32,6 +32,7 @@ use tonic::Status;
 
 pub(crate) use self::blocking::{read_blob, run_blocking, run_transfer, stored_sizes};
 pub(crate) use self::budgets::UploadBudgets;
+pub(crate) use self::leased_blobs::LeasedBlobs;
 pub(crate) use self::notices::{NoticeFeed, notices_for};
 pub(crate) use self::origin::Origin;
 pub(crate) use self::peers::{Peers, Start};
@@ -63,6 +64,7 @@ pub(crate) struct Shared {
     pub(crate) uploads: UploadBudgets,
     pub(crate) secrets: Secrets,
     pub(crate) repairs: Repairs,
+    pub(crate) leased_blobs: LeasedBlobs,
     pub(crate) callers: Arc<Callers>,
     pub(crate) peers: Peers,
     /// `None` if blobs are not shared between peers.
@@ -114,9 +116,7 @@ impl Shared {
     }
 
     pub(crate) async fn read_manifest(&self, digest: Digest) -> Result<Manifest, Status> {
-        let bytes_max = MANIFEST_BYTES_MAX as u64;
-        let read = move |blobs: &Blobs| Ok(decode_manifest(&blobs.get(&digest, bytes_max)?));
-        read_blob(&self.blobs, digest, read).await?.map_err(status::wire)
+        blocking::read_manifest(&self.blobs, digest).await
     }
 
     pub(crate) fn database_outage(&self) -> Option<EngineError> {

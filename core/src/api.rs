@@ -4,7 +4,9 @@
 //! returns [`effect`]s, which its driver performs after the commit. [`settings`] configure the
 //! engine, and the [`audit_log`] records administrative commands.
 
+pub(crate) mod account_change;
 pub mod audit_log;
+pub(crate) mod blob_access;
 pub mod command;
 pub mod effect;
 mod linking;

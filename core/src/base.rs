@@ -6,6 +6,7 @@ pub mod backoff;
 pub(crate) mod counter;
 pub mod digest;
 pub mod filesystem;
+pub(crate) mod group;
 pub mod id;
 pub mod key;
 pub mod limits;

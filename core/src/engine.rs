@@ -22,9 +22,10 @@ use rand_chacha::ChaCha8Rng;
 use rand_core::SeedableRng;
 
 use self::commands::{
-    adjust, administer, admit, allot, appoint, assimilate, cancel, claim, code, copy, define,
-    delete, discard, disconnect, enrol, expand, expire, expiry, extend, forecast, forget, index,
-    invite, merge, pardon, pause, recover, renew, repair, report, request, retry, revoke, submit,
+    account, adjust, administer, admit, allot, appoint, approve, assimilate, cancel, claim, copy,
+    define, delete, discard, disconnect, enrol, expand, expire, expiry, extend, forecast, forget,
+    group, index, invite, pardon, pause, recover, renew, repair, report, request, retry, revoke,
+    submit,
 };
 use self::state::context::{Context, Decision};
 use self::state::effects::Effects;
@@ -187,7 +188,7 @@ fn decide(
 ) -> Result<Decision, StoreError> {
     Ok(match command {
         Command::Invite(invite) => invite::decide(invite, cx),
-        Command::Enrol(enrol) => enrol::decide(enrol::load(store, &enrol)?, enrol, cx),
+        Command::Enrol(enrol) => enrol::decide(enrol::load(store, &enrol, cx)?, enrol, cx),
         Command::Admit(admit) => admit::decide(admit::load(store, &admit)?, admit, cx),
         Command::Submit(submit) => submit::decide(&submit::load(store, &submit, cx)?, &submit, cx),
         Command::Extend(extend) => extend::decide(&extend::load(store, &extend, cx)?, &extend, cx),
@@ -227,8 +228,15 @@ fn decide(
         Command::Repair(units) => repair::decide(repair::load(store, &units)?, cx),
         Command::Pardon(pardon) => pardon::decide(pardon::load(store, &pardon)?, pardon, cx),
         Command::Forget(forget) => forget::decide(forget::load(store, forget)?, forget, cx),
-        Command::SetCode(set) => code::decide(code::load(store, &set)?, &set, cx),
-        Command::Merge(merge) => merge::decide(merge::load(store, &merge)?, &merge, cx),
+        Command::SetCode(set) => decide(store, Command::ChangeAccount(set.into()), cx)?,
+        Command::Merge(merge) => decide(store, Command::ChangeAccount(merge.into()), cx)?,
+        Command::ChangeAccount(it) => account::decide(account::load(store, &it)?, &it, cx),
+        Command::CompleteMerge(host) => account::complete_merge(store, host, cx)?,
+        Command::Approve(host) => approve::decide(store.host(host)?, host),
+        Command::SetGroup(set) => group::decide(group::load(store, &set)?, set, cx),
+        Command::SetBlobAccess(access) => {
+            Decision { reply: Reply::ACK, writes: vec![Write::SetBlobAccess(access, cx.now)] }
+        }
         SetQuotaCommand(allot) => allot::decide(allot::load(store, &allot)?, &allot, cx),
         Command::Appoint(appoint) => appoint::decide(store.account(&appoint.scientist)?, appoint),
         Command::Pause(is_paused) => pause::decide(store, is_paused, cx)?,

@@ -6,6 +6,7 @@ pub mod browser;
 pub mod errors;
 pub mod lease;
 pub mod linked;
+pub(crate) mod membership;
 pub mod volunteer;
 
 use std::sync::Arc;
@@ -18,6 +19,7 @@ use crate::credit::MicroCredits;
 use crate::host::errors::{Backoff, HostErrors};
 use crate::host::lease::Lease;
 use crate::host::linked::LinkedAccount;
+use crate::host::membership::Membership;
 use crate::job::requirement::Capabilities;
 
 /// A host is considered offline after this long without contact, or after two lease periods if
@@ -38,6 +40,8 @@ pub struct Host {
     pub volunteer: VolunteerId,
     /// Set once its owner has created a code or merged accounts.
     pub linked: Option<Box<LinkedAccount>>,
+    /// Its group, its admission and any pending change; `None` if all have their defaults.
+    pub membership: Option<Box<Membership>>,
     /// The public address block of the last contact; `None` on private networks.
     pub block: Option<AddressBlock>,
     /// The host's chosen name, which is its only public attribute.
@@ -183,13 +187,15 @@ impl Host {
         self.reopening = Some(Box::new(Reopening { since: now, from: JobId(0).unit(0) }));
     }
 
-    /// Whether it may get work: it is not suspended, revoked or forgotten, nor its account banned.
+    /// Whether it may get work: it is admitted, and not suspended, revoked, removed or forgotten,
+    /// nor its account banned.
     #[must_use]
     pub fn is_active(&self) -> bool {
-        !self.is_suspended()
+        !self.is_penalised()
             && self.revoked.is_none()
             && !self.is_forgotten()
-            && self.banned_sibling().is_none()
+            && !self.is_removed()
+            && !self.awaits_approval()
     }
 
     /// Whether the host was seen recently enough that it is likely to respond to an assignment.
@@ -244,6 +250,7 @@ impl Host {
         self.capabilities = Arc::new(Capabilities::forgotten(isa.clone(), version.clone()));
         (self.nickname, self.errors) = (String::new(), None);
         (self.block, self.pardoned, self.revoked) = (None, None, None);
+        self.membership = None;
         (self.enrolled_at, self.seen_at) = (Timestamp(0), Timestamp(0));
         self.forgotten_at = Some(now);
         for lease in &mut self.leases {

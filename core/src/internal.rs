@@ -5,6 +5,7 @@
 pub mod access;
 mod constants;
 mod engine;
+mod membership;
 mod rows;
 mod store;
 mod worker;
@@ -13,11 +14,18 @@ mod worker;
 
 pub use crate::account::quota::Reached as ExceededQuota;
 pub use crate::account::rank::Rank as AdminRole;
+pub use crate::api::account_change::{
+    AccountAction, AccountError, ChangeAccount, RECOVERY_CODE_KEY,
+};
+pub use crate::api::blob_access::{BlobAccess, ReaderChange};
 pub use crate::api::command::Allot as SetQuota;
 pub use crate::api::offers::Miss as UnmetRequest;
 pub use crate::api::reply::Roster as HostList;
+pub use crate::base::group::{HostGroup, InvalidGroup, SetGroup};
 pub use crate::base::path::at_home as expand_home;
 pub use crate::host::Standing as TrustRecord;
+pub use crate::host::membership::{Admission, FirstCode, Membership, PendingChange, UNDO_PERIOD};
+pub use crate::job::restrictions::{HostChoice, RestrictionError, RestrictionKeys, Restrictions};
 pub use crate::store::Voucher as Contributor;
 pub use crate::trust::Reached as AchievedBound;
 pub use crate::trust::job_stats::Test as CheckKind;

@@ -14,6 +14,7 @@ pub mod policy;
 pub mod private;
 pub mod raised_limits;
 pub mod requirement;
+pub(crate) mod restrictions;
 pub mod result_index;
 pub mod retention;
 pub mod reuse;
@@ -31,6 +32,7 @@ use crate::job::order::Order;
 use crate::job::policy::Policy;
 use crate::job::raised_limits::RaisedLimits;
 use crate::job::requirement::{Kind, Requirement};
+use crate::job::restrictions::Restrictions;
 use crate::job::result_index::ReuseState;
 use crate::job::shape::Shape;
 use crate::job::workflow::WorkflowState;
@@ -100,6 +102,8 @@ pub struct Job {
     /// Whether its files are public and small enough for a browser. False for jobs of earlier
     /// releases.
     pub suits_browsers: bool,
+    /// Which hosts may compute it, and who may learn about it.
+    pub restrictions: Restrictions,
     /// How it is connected to other jobs.
     pub workflow: WorkflowState,
 }

@@ -16,6 +16,7 @@ use std::sync::Arc;
 use crate::account::Account;
 use crate::account::invite::Invite;
 use crate::api::audit_log::AuditLogEntry;
+use crate::api::blob_access::BlobAccess;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, JobId, UnitId, VolunteerId};
 use crate::base::key::Key;
@@ -80,6 +81,17 @@ pub enum Write {
         host: HostId,
         /// The contradicting statements.
         of: Box<Equivocation>,
+    },
+    /// Changes who may read blobs, at this time.
+    SetBlobAccess(BlobAccess, Timestamp),
+    /// Records that a host received a unit of a confidential job. Only the first time is retained.
+    AddRecipient {
+        /// The unit.
+        unit: UnitId,
+        /// The host.
+        host: HostId,
+        /// The time of the lease.
+        at: Timestamp,
     },
 }
 

@@ -1,6 +1,7 @@
 //! Scenario tests of the engine: each sends commands and checks replies, effects and queries. The
 //! store's invariants are checked after every command.
 
+mod accounts;
 mod address_blocks;
 mod adjusting;
 mod administration;
@@ -22,6 +23,7 @@ mod equivocation;
 mod erasure;
 mod faults;
 mod grid;
+mod groups;
 mod host_errors;
 mod joining;
 mod lease_sizing;

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import atexit
 import functools
 import json
 import os
@@ -22,6 +21,7 @@ from ._budget import ResultBudget
 from ._calls import Call, Origin, run_locally
 from ._check import Check, run_check
 from ._files import Files, Patterns
+from ._hooks import GRIDS
 from ._job_folder import JobOptions
 from ._maps import Results, buffered, ordered
 from ._notices import Warner
@@ -60,7 +60,7 @@ class Grid(Executor):
     as "1 GiB", and `timeout` the limit of CPU time per call in seconds. `progress` turns the
     progress bar on or off. `in_process=True` runs calls in this process, for debugging. With
     `checkpoint=True`, an interrupted call resumes from a checkpoint, on any machine, instead of
-    restarting.
+    restarting. `hosts` keeps calls on a group of hosts; `confidential` hides them from others.
 
     `initializer(*initargs)` runs before the calls of each unit. `env` has the environment variables
     that calls see: a mapping, or the names of variables to copy. `inputs` and `outputs` are the
@@ -84,6 +84,8 @@ class Grid(Executor):
         memory: Optional[str] = None,
         timeout: Optional[float] = None,
         checkpoint: bool = False,
+        hosts: Optional[str] = None,
+        confidential: Optional[bool] = None,
         profile: Optional[str] = None,
         progress: Optional[bool] = None,
         in_process: bool = False,
@@ -100,7 +102,8 @@ class Grid(Executor):
         self._broken: Optional[BaseException] = None
         self._buffered: "weakref.WeakSet[Any]" = weakref.WeakSet()
         """The maps with a `buffersize` that have calls left to submit."""
-        self.options = JobOptions(confidence, quorum, memory, timeout, bool(checkpoint))
+        self.options = JobOptions(confidence, quorum, memory, timeout, bool(checkpoint), hosts,
+                                  confidential)
         self.profile = profile or os.environ.get("MANYHANDS_PROFILE") or None
         self.progress, self.in_process = progress, in_process
         self._private: Optional[PrivateGrid] = None
@@ -122,14 +125,14 @@ class Grid(Executor):
         """Starts a private grid on this machine, which stops when the object is shut down.
 
         `slots` is the number of concurrent calls. Other options are those of `Grid`, except that
-        `confidence` and `quorum` are ignored, because there is only one host.
+        `confidence`, `quorum` and `hosts` are ignored, because there is only one host.
         """
         slots = options.pop("max_workers", slots or None)
         check_workers(slots)
         private = PrivateGrid(find_program(), str(cache_folder()), slots)
         try:
-            options.update(max_workers=slots, profile=private.profile, confidence=None, quorum=1)
-            grid = cls(**options)
+            options.update(confidence=None, quorum=1, hosts=None)
+            grid = cls(**{**options, "max_workers": slots, "profile": private.profile})
         except BaseException:
             private.close()
             raise
@@ -474,27 +477,3 @@ class Grid(Executor):
     say, leave, forget, is_gone = log, detach, drop_link, is_stopped
     ended, broke = on_run_finished, mark_broken
     wishes = property(lambda self: self.options, lambda self, new: setattr(self, "options", new))
-
-
-GRIDS: "weakref.WeakSet[Grid]" = weakref.WeakSet()
-"""All live grids, for the exit and fork hooks."""
-
-
-@atexit.register
-def detach_all() -> None:
-    for grid in list(GRIDS):
-        grid.detach()
-
-
-LEAKED_LINKS: "List[Optional[Link]]" = []
-
-
-def leak_links() -> None:
-    """Leaks the connections in a forked child: without their threads, even dropping them fails."""
-    for grid in list(GRIDS):
-        LEAKED_LINKS.append(grid._link)
-        grid._link = None
-
-
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=leak_links)

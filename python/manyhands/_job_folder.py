@@ -33,13 +33,15 @@ START_SECONDS = 5
 
 @dataclass(frozen=True)
 class JobOptions:
-    """The verification settings and resource limits of a job."""
+    """The verification settings, resource limits and restrictions of a job."""
 
     confidence: Optional[str] = None
     quorum: Optional[int] = None
     memory: Optional[str] = None
     timeout: Optional[float] = None
     checkpoint: bool = False
+    hosts: Optional[str] = None
+    confidential: Optional[bool] = None
 
 
 @lru_cache(maxsize=1)
@@ -107,6 +109,8 @@ def header_lines(bundle: Bundle, calls: int, options: JobOptions, plan: Plan) ->
         "checkpoint": options.checkpoint or None,
         "memory": options.memory or bundle.choice.runtime.memory,
         "confidence": options.confidence,
+        "hosts": options.hosts,
+        "confidential": options.confidential,
         "quorum.size": options.quorum,
         "limits.cpu": None if cpu is None else f"{round(cpu * 1000)} ms",
         "limits.output": "1 GiB",

@@ -1,12 +1,17 @@
 """Futures as the arguments of other calls."""
 
 import concurrent.futures
+import json
 import operator
+import queue
 from dataclasses import dataclass
 
 import pytest
 
 from manyhands import Grid
+from manyhands._private import run
+from manyhands._program import find_program
+from manyhands._run import Run
 
 
 @dataclass
@@ -93,6 +98,23 @@ def test_cancelling_a_future_cancels_the_calls_that_wait_for_it(connect):
 def test_foreign_future_is_sent_as_its_result(connect):
     with connect() as grid, concurrent.futures.ThreadPoolExecutor() as pool:
         assert grid.submit(step, pool.submit(step, 1)).result() == step(step(1))
+
+
+def test_confidential_calls_pass_futures_on(private, connect):
+    with connect(confidential=True) as grid:
+        last = grid.submit(step, grid.submit(step, 77))
+        assert last.result() == step(step(77))
+    listed = run(find_program(), "--profile", private.profile, "jobs", str(last.job), "--json")
+    assert json.loads(listed)["confidential"]
+
+
+def test_calls_wait_for_their_host_group(connect, monkeypatch):
+    reasons = queue.SimpleQueue()
+    monkeypatch.setattr(Run, "show_waiting", lambda _, reason: reasons.put(reason))
+    with connect(hosts="Wet lab") as grid:
+        grid.submit(step, 78)
+        assert "the group `wet lab` has none" in reasons.get()
+        grid.cancel_all()
 
 
 def test_confidence_with_future_arguments_is_rejected(private, connect):

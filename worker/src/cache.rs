@@ -10,11 +10,14 @@
 //! outboard/<digest>  the hash tree that verifies a blob's pieces
 //! new/               temporary files; emptied at startup
 //! ```
+//!
+//! The files of confidential jobs end in `.confidential`, and never enter a swarm.
 
 mod download;
 mod error;
 mod files;
 mod index;
+mod name;
 mod pieces;
 mod shared;
 mod store;

@@ -168,6 +168,7 @@ fn capabilities(config: &Config, isa: String) -> v1::Capabilities {
         slots: config.slots.get(),
         memory_bytes: config.slot_memory_bytes,
         applies_raised_limits: true,
+        supports_confidential: true,
         profiles: [&manyhands_prepare::PROFILES[..], &[profile::PIPELINE]].concat(),
         engine: concat!("manyhands ", env!("CARGO_PKG_VERSION")).to_owned(),
         isa,

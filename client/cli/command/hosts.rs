@@ -72,7 +72,7 @@ impl Hosts {
             context.terminal.note(&message);
         }
         let headers = "HOST NAME VOLUNTEER STATE VERSION SLOTS LEASES COMPARED CAUGHT VALID \
-            INVALID ERRORS CREDIT";
+            INVALID ERRORS CREDIT GROUP";
         context.terminal.table(&Vec::from_iter(headers.split(' ')), &rows)?;
         let mut errors = hosts.iter().filter_map(|host| last_error(host, now));
         errors.try_for_each(|line| context.terminal.line(&line))
@@ -106,6 +106,7 @@ fn row(host: &v1::Host, now: Timestamp) -> Vec<String> {
         host.invalid.to_string(),
         (host.errors + host.expired).to_string(),
         MicroCredits(host.credit_micro).to_string(),
+        plain(&host.group),
     ]
 }
 
@@ -131,6 +132,8 @@ fn state(host: &v1::Host, now: Timestamp) -> String {
         (true, None, _) => "suspended permanently".to_owned(),
         (false, _, _) if host.forgotten_at_ms.is_some() => "erased".to_owned(),
         (false, _, _) if host.revoked_for.is_some() => "revoked".to_owned(),
+        (false, _, _) if host.removed_until_ms.is_some() => "removed".to_owned(),
+        (false, _, _) if host.awaits_approval => "awaits approval".to_owned(),
         (false, _, true) if retry_at > now => format!("retrying in {}", retry_at.since(now)),
         (false, _, true) => "connected".to_owned(),
         (false, _, false) => "offline".to_owned(),

@@ -5,6 +5,7 @@ use manyhands::quantity;
 use manyhands_console::clock;
 use manyhands_console::failure::Failure;
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::HostGroup;
 use manyhands_net::internal::LanEndpoint;
 use manyhands_net::link::Endpoint;
 use manyhands_proto::invite::Invite as InviteUrl;
@@ -28,6 +29,9 @@ pub(crate) struct Invite {
     /// for each worker]
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
     volunteer: String,
+    /// The group that its workers join; `hosts = "NAME"` in a job file keeps a job on that group
+    #[arg(long, value_name = "NAME")]
+    group: Option<HostGroup>,
     /// How many times the invite can be used
     #[arg(long, value_name = "N", default_value_t = 1)]
     uses: u32,
@@ -62,6 +66,9 @@ impl Invite {
         if self.role == Role::Scientist && !self.volunteer.is_empty() {
             return Err(Failure::bad_input("--volunteer applies only to --role worker"));
         }
+        if self.role == Role::Scientist && self.group.is_some() {
+            return Err(Failure::bad_input("--group applies only to --role worker"));
+        }
         let (expires_at_ms, expiry) = match self.expires {
             Expiry::After(span) => (clock::now().plus(span).0, format!("expires in {span}")),
             Expiry::Never => (0, "never expires".to_owned()),
@@ -69,6 +76,7 @@ impl Invite {
         let request = v1::InviteRequest {
             role: v1::Role::from(self.role).into(),
             volunteer: self.volunteer,
+            group: self.group.map(|group| group.to_string()).unwrap_or_default(),
             uses_max: self.uses,
             expires_at_ms,
         };

@@ -40,7 +40,9 @@ impl Invites {
         }
         let now = clock::now();
         let rows: Vec<Vec<String>> = invites.iter().map(|invite| row(invite, now)).collect();
-        context.terminal.table(&["INVITE", "ROLE", "VOLUNTEER", "USES LEFT", "EXPIRES IN"], &rows)
+        context
+            .terminal
+            .table(&["INVITE", "ROLE", "VOLUNTEER", "USES LEFT", "EXPIRES IN", "GROUP"], &rows)
     }
 }
 
@@ -75,5 +77,6 @@ fn row(invite: &v1::Invited, now: Timestamp) -> Vec<String> {
         plain(&invite.volunteer),
         invite.uses_left.to_string(),
         expires_in,
+        plain(&invite.group),
     ]
 }

@@ -69,6 +69,8 @@ impl Jobs {
         let forecast = || describe_forecast(&job).unwrap_or_else(|| "no estimate yet".to_owned());
         let optional = [
             (!has_ended(&job)).then(|| ("forecast", forecast())),
+            (!job.group.is_empty()).then(|| ("hosts", plain(&job.group))),
+            job.confidential.then(|| ("access", "confidential".to_owned())),
             job.priority.map(|priority| ("priority", priority.to_string())),
             job.deadline_ms.map(|deadline| ("deadline", Span(deadline).to_string())),
             (units.skipped > 0).then(|| ("skipped", units.skipped.to_string())),

@@ -60,9 +60,10 @@ struct RevokeScientist {
     grid: GridArgs,
 }
 
-/// Revoke a host, so that it receives no more work
+/// Revoke a host, so that it receives no more work and can read nothing
 ///
-/// Its past results still count. `manyhands host pardon` reinstates it.
+/// Its past results still count. `manyhands host pardon` reinstates it. Machines that joined as
+/// copies of its data folder stop too, until `manyhands host approve` admits them.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands revoke host 7 --reason 'the machine was sold' \
                         --data /var/lib/manyhands-coordinator")]

@@ -107,6 +107,7 @@ impl Submit {
         }
         self.print_running(context, &reply.running);
         if !self.json {
+            print_confidentiality(context, &state);
             self.print_hints(context, &workflow, &submitted, &previous);
         }
         if self.watch {
@@ -174,6 +175,21 @@ impl Submit {
             terminal.note(&format!("follow its progress with `manyhands watch {}`", submitted.job));
         }
     }
+}
+
+/// Says who can read a confidential job. The grid's default may have made it one.
+fn print_confidentiality(context: &Context, job: &v1::Job) {
+    if !job.confidential {
+        return;
+    }
+    let stages = if job.stages.is_empty() { std::slice::from_ref(job) } else { &job.stages };
+    context.terminal.note(match stages.iter().all(|stage| !stage.group.is_empty()) {
+        true => "it is confidential: only you, the operators and its group's hosts can read it",
+        false => {
+            "it is confidential, but any host of the grid may compute it; `hosts` in the job file \
+             limits that to a group"
+        }
+    });
 }
 
 /// Reads a job file with or without stages, and the manifests of the submitted jobs that it reads.

@@ -44,6 +44,7 @@ impl Grid {
         let (address, session) = (operator::address(&self.data)?, self.operator().await?);
         for (name, honest) in VOLUNTEERS {
             let request = v1::InviteRequest {
+                group: String::new(),
                 role: v1::Role::Host.into(),
                 volunteer: name.to_owned(),
                 uses_max: 1,
@@ -70,6 +71,7 @@ impl Grid {
     /// Invites a new scientist, and connects with their key.
     pub(crate) async fn scientist(&self) -> Result<(Session, Identity), Failure> {
         let request = v1::InviteRequest {
+            group: String::new(),
             role: v1::Role::Scientist.into(),
             volunteer: String::new(),
             uses_max: 1,

@@ -55,6 +55,10 @@ pub(super) struct RawJob {
     pub(super) private: bool,
     /// Whether browser tabs, which need no invite, may compute the job. Default: true.
     pub(super) browsers: Option<bool>,
+    /// The group whose hosts alone may compute the job, or `"*"`. Default: any host.
+    pub(super) hosts: Option<Spanned<String>>,
+    /// Whether to hide the job from other members. Default: the grid's setting.
+    pub(super) confidential: Option<Spanned<bool>>,
     /// The sweep: one unit for each combination of values, the first axis changing slowest.
     #[serde(default)]
     pub(super) axis: Vec<Spanned<Axis>>,

@@ -17,7 +17,8 @@ use super::path_scope::PathScope;
 use super::raw::RawJob;
 use super::source::SourceText;
 use super::{
-    FileCache, JobFileError, axes, dependencies, error_span, inputs, outputs, policy, sheets,
+    FileCache, JobFileError, axes, dependencies, error_span, inputs, outputs, policy, restrictions,
+    sheets,
 };
 use crate::upload::{Content, LocalBlob};
 
@@ -86,6 +87,7 @@ pub(super) fn resolve_job(
         Some(span) => source.error(span, error.into()),
         None => source.file_error(error.into()),
     })?;
+    let manifest = manifest.with_restrictions(restrictions::keys(source, raw)?);
     let (encoded, digest) =
         encode_manifest(&manifest).map_err(|error| source.file_error(error.into()))?;
     let content = Content::Memory(encoded.clone());

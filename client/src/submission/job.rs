@@ -1,6 +1,8 @@
 //! Submits a single job, without automatic reuse.
 
 use bytes::Bytes;
+use manyhands_core::internal::HostChoice;
+use manyhands_core::job::manifest::Manifest;
 use manyhands_proto::convert::{Fault, MANIFEST_SIGNATURE};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::v1;
@@ -55,8 +57,9 @@ pub async fn submit_reusing(
     ];
     let new_feature = features.into_iter().find_map(|(is_used, name)| is_used.then_some(name));
     let request = signed_request(identity, &job_file);
-    let uploaded =
-        upload::upload_via(&session.blobs(), Some(session.transfers()), job_file.blobs).await?;
+    let is_confidential = is_confidential(session, manifest).await?;
+    let (blobs, transfers) = (session.blobs(), Some(session.transfers()));
+    let uploaded = upload::upload_via(&blobs, transfers, job_file.blobs, is_confidential).await?;
     let reply = match source {
         _ if !job_file.manifest.allows_browsers() => {
             let request = v1::SubmitWithoutBrowsersRequest { submit: Some(request), source };
@@ -74,9 +77,27 @@ pub async fn submit_reusing(
     }
 }
 
+/// Whether the job file asks for a confidential job. Fails if it has a restriction that the
+/// coordinator would ignore, so that nothing is uploaded.
+pub(super) async fn is_confidential(
+    session: &Session,
+    manifest: &Manifest,
+) -> Result<bool, Status> {
+    let restrictions = manifest.restrictions().resolve();
+    if !restrictions.is_empty() {
+        let feature = if restrictions.is_confidential { "`confidential`" } else { "`hosts`" };
+        let defaults = session.confidentiality().defaults(v1::DefaultsRequest {}).await;
+        defaults.map_err(|status| explain_unsupported(status, Some(feature)))?;
+    }
+    Ok(restrictions.is_confidential)
+}
+
 pub(super) fn signed_request(identity: &Identity, job_file: &JobFile) -> v1::SubmitRequest {
     let digest = job_file.digest.as_bytes();
+    let keys = job_file.manifest.restrictions();
     v1::SubmitRequest {
+        hosts: keys.hosts.as_ref().map_or("", HostChoice::as_str).to_owned(),
+        confidential: keys.confidential,
         manifest: Bytes::copy_from_slice(digest),
         signature: Bytes::copy_from_slice(&identity.sign(MANIFEST_SIGNATURE, digest)),
         secret: job_file.secret.map_or_else(Bytes::new, |it| Bytes::copy_from_slice(&it.0)),

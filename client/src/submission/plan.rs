@@ -5,7 +5,7 @@ use manyhands_proto::identity::Identity;
 use manyhands_proto::v1::{self, define_workflow_request, submit_plan_reply, submit_plan_request};
 use tonic::{Code, Status};
 
-use super::job::{SubmitError, signed_request, submit_reusing};
+use super::job::{SubmitError, is_confidential, signed_request, submit_reusing};
 use crate::job_file::{JobFile, Stage, Workflow};
 use crate::session::Session;
 use crate::upload::{self, Uploaded};
@@ -40,10 +40,17 @@ pub async fn submit_workflow(
     options: &Options,
 ) -> Result<(v1::SubmitPlanReply, Vec<Uploaded>), SubmitError> {
     let (mut stages, mut uploads) = (Vec::new(), Vec::new());
+    let mut confidential = Vec::new();
+    for stage in &workflow.stages {
+        confidential.push(is_confidential(session, &stage.job.manifest).await?);
+    }
     for (number, Stage { job, temporary, .. }) in workflow.stages.iter().enumerate() {
         let blobs = job.blobs.iter().filter(|blob| !options.dry_run || blob.digest == job.digest);
         let (client, blobs) = (session.blobs(), Vec::from_iter(blobs.cloned()));
-        uploads.push(upload::upload_via(&client, Some(session.transfers()), blobs).await?);
+        uploads.push(
+            upload::upload_via(&client, Some(session.transfers()), blobs, confidential[number])
+                .await?,
+        );
         stages.push(submit_plan_request::Stage {
             submit: Some(signed_request(identity, job)),
             excludes_browsers: !job.manifest.allows_browsers(),

@@ -14,6 +14,7 @@ use std::fs;
 use manyhands_test_support::servers::{new_bucket, new_database, psql, variable};
 
 use self::nodes::{Cluster, NODES, PUBLIC_CLIENT, PUBLIC_FRONT};
+use crate::confidential;
 use crate::grid::{Grid, JobNumber};
 
 const PRIVATE_TEXT: &str = "born 1815-12-10 in London\n";
@@ -79,6 +80,14 @@ fn jobs_finish_through_a_rolling_restart() {
     for secret in [password, &variable("AWS_SECRET_ACCESS_KEY"), &variable("AWS_ACCESS_KEY_ID")] {
         assert!(cluster.logs().len() > 10_000 && !cluster.logs().contains(secret));
     }
+}
+
+#[test]
+#[ignore = "needs servers: run deploy/cluster/check.sh"]
+fn confidential_workflow_shows_nothing_to_outsiders() {
+    let (database, bucket) = (new_database(), new_bucket());
+    let storage = format!("database = '{database}'\nblobs.bucket = '{bucket}'");
+    confidential::run_workflow_and_search_for_marker(&storage);
 }
 
 #[test]

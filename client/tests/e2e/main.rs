@@ -10,6 +10,7 @@ mod bad_input;
 mod check;
 mod cluster;
 mod colluders;
+mod confidential;
 mod consent;
 mod coordinator_crash;
 mod coordinator_moves;

@@ -111,11 +111,13 @@ impl Grid {
         let mut blobs = BlobsClient::new(channel);
         for bytes in [Bytes::from_static(MODULE), manifest] {
             let (digest, size_bytes) = (digest_bytes(Digest::of(&bytes)), bytes.len() as u64);
-            let head = Some(v1::PutHead { digest, size_bytes });
+            let head = Some(v1::PutHead { confidential: false, digest, size_bytes });
             blobs.put(tokio_stream::iter([v1::PutChunk { head, data: bytes }])).await.unwrap();
         }
         let signature = operator.sign(MANIFEST_SIGNATURE, &digest.0);
         v1::SubmitRequest {
+            confidential: None,
+            hosts: String::new(),
             manifest: digest_bytes(digest),
             signature: Bytes::copy_from_slice(&signature),
             secret: Bytes::new(),

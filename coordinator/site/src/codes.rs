@@ -1,14 +1,17 @@
 //! An account's codes: the link that adds a computer, and the recovery code. Both have the form of
 //! an invite, so that every release of the worker accepts them.
 
-use manyhands_core::api::command::{Command, SetCode};
+use manyhands_core::api::command::Command;
 use manyhands_core::base::digest::Digest;
-use manyhands_core::host::linked::LINKED_MAX;
-use manyhands_core::host::volunteer::CodeKind;
-use manyhands_core::store::Store as _;
+use manyhands_core::base::key::Key;
+use manyhands_core::host::volunteer::{CodeKind, Volunteer};
+use manyhands_core::internal::{AccountAction, ChangeAccount};
 use manyhands_proto::invite::{Invite, Token};
+use maud::{Markup, html};
 use tonic::Status;
 
+use crate::sessions::Holder;
+use crate::widgets::field;
 use crate::{Context, public_invite};
 
 fn limit(cx: &Context, is_admitted: bool) -> Result<(), Status> {
@@ -31,32 +34,32 @@ pub(crate) async fn create(cx: &Context, kind: CodeKind) -> Result<Invite, Statu
     };
     let code = Some(invite.token().map(digest).ok_or_else(no_key)?);
     let admission = public.and_then(Invite::token).map(digest);
-    set_code(cx, SetCode { by: cx.engine_key()?, kind, code, invite: admission }).await?;
+    change_account(cx, AccountAction::SetCode { kind, code, invite: admission }).await?;
     Ok(invite)
 }
 
-pub(crate) async fn revoke(cx: &Context, kind: CodeKind) -> Result<(), Status> {
-    set_code(cx, SetCode { by: cx.engine_key()?, kind, code: None, invite: None }).await
+/// Changes the user's account, with the recovery code that they entered or signed in with.
+pub(crate) async fn change_account(cx: &Context, action: AccountAction) -> Result<(), Status> {
+    let (by, recovery) = match cx.holder()? {
+        Holder::Code(code) => (None, Some(code)),
+        Holder::Key(key) => {
+            let recovery = (!cx.field("recovery").is_empty()).then(|| entered(cx, "recovery"));
+            (Some(Key(*key.as_bytes())), recovery.transpose()?)
+        }
+    };
+    cx.site.grid.execute(Command::ChangeAccount(ChangeAccount { by, recovery, action })).await
 }
 
-/// Whoever had the old recovery code may be signed in with it, so the account's other sessions end.
-async fn set_code(cx: &Context, set: SetCode) -> Result<(), Status> {
-    let owner = cx.require_volunteer()?;
-    let exposed = cx.site.read_store(move |store| {
-        let old = store.volunteer(owner)?.and_then(|volunteer| volunteer.recovery);
-        let is_replaced = old.is_some() && set.kind == CodeKind::Recovery;
-        let hosts = if is_replaced { store.load_hosts_of(owner, LINKED_MAX)? } else { Vec::new() };
-        Ok(hosts.iter().map(|host| host.key).collect())
-    });
-    let keys = exposed.await?;
-    cx.site.grid.execute(Command::SetCode(set)).await?;
-    cx.site.sessions.end_others(keys, cx.cookie("session")).await
+/// The field for the account's recovery code, if it has one and the user did not sign in with it.
+pub(crate) fn recovery_field(cx: &Context, owner: &Volunteer) -> Markup {
+    let is_needed = owner.recovery.is_some() && cx.key().is_ok();
+    html! { @if is_needed { (field(cx.t("Your recovery code"), "recovery", "")) } }
 }
 
-/// The digest of the code in the form's field `code`.
-pub(crate) fn entered(cx: &Context) -> Result<Digest, Status> {
+/// The digest of the code in one of the form's fields.
+pub(crate) fn entered(cx: &Context, name: &str) -> Result<Digest, Status> {
     limit(cx, cx.site.code_limits.tried.admits(&cx.address()))?;
-    Ok(Digest::of(secret(cx.field("code")).as_bytes()))
+    Ok(Digest::of(secret(cx.field(name)).as_bytes()))
 }
 
 /// Finds the secret in a code, even with the command around it, or with spaces and capitals from
@@ -67,7 +70,7 @@ fn secret(text: &str) -> String {
     digits.take_while(char::is_ascii_alphanumeric).take(32).collect::<String>().to_lowercase()
 }
 
-fn digest(token: &Token) -> Digest {
+pub(crate) fn digest(token: &Token) -> Digest {
     Digest::of(token.as_str().as_bytes())
 }
 

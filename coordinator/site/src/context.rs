@@ -12,10 +12,11 @@ use axum::response::Response;
 use cookie::{Cookie, SameSite};
 use http::request::Parts;
 use manyhands_core::account::Account;
-use manyhands_core::base::id::VolunteerId;
+use manyhands_core::base::id::{JobId, VolunteerId};
 use manyhands_core::base::key::Key;
 use manyhands_core::base::text::is_control;
 use manyhands_core::internal::access::{Caller, Grant, Object, Rule, rules};
+use manyhands_core::job::Job;
 use manyhands_core::store::Store as _;
 use manyhands_net::link::Proof;
 use manyhands_proto::identity::PublicKey;
@@ -26,7 +27,7 @@ use tonic::Status;
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::language::Language;
-use crate::sessions::Kind;
+use crate::sessions::{Holder, Kind};
 use crate::state::SiteState;
 use crate::{clock, guard};
 
@@ -58,7 +59,7 @@ pub(crate) struct Context {
 
 /// A signed-in user.
 pub(crate) struct User {
-    pub(crate) key: PublicKey,
+    pub(crate) holder: Holder,
     pub(crate) account: Option<Account>,
     /// The scientist's name, or else the host's nickname.
     pub(crate) name: String,
@@ -103,8 +104,8 @@ impl Context {
     /// Looks up the session, authorises the route, and reads the form and the path parameters.
     pub(crate) async fn load(&mut self, route: &str) -> Result<Grant, Status> {
         let holder = self.site.sessions.holder(Kind::Session, self.cookie("session"), clock::now());
-        if let Some(key) = holder.await? {
-            self.user = self.find_user(key).await?;
+        if let Some(holder) = holder.await? {
+            self.user = self.find_user(holder).await?;
         }
         if let Some(user) = &self.user {
             self.caller = user.caller.clone();
@@ -124,11 +125,23 @@ impl Context {
         Ok(grant)
     }
 
-    /// Returns `None` if the key is unknown, revoked or erased.
-    pub(crate) async fn find_user(&self, key: PublicKey) -> Result<Option<User>, Status> {
+    /// Returns `None` if the key or the recovery code is no longer valid.
+    pub(crate) async fn find_user(&self, holder: Holder) -> Result<Option<User>, Status> {
+        let anonymous = Caller::anonymous(!self.site.config.sign_in);
+        let key = match holder {
+            Holder::Key(key) => key,
+            Holder::Code(code) => {
+                let owner = self.site.read_store(move |db| db.volunteer_by_code(&code)).await?;
+                return Ok(owner.filter(|owner| owner.recovery == Some(code)).map(|owner| User {
+                    holder,
+                    account: None,
+                    name: self.format("volunteer {}", &[&owner.id.to_string()]),
+                    caller: anonymous.with_recovery_code(owner.id),
+                }));
+            }
+        };
         let id = Key(*key.as_bytes());
         let coordinator = Key(*self.site.info.identity.public_key().as_bytes());
-        let anonymous = Caller::anonymous(!self.site.config.sign_in);
         let now = self.site.grid.engine_time();
         let rows = self.site.read_store(move |db| {
             Ok((anonymous.load(db, id, coordinator, now)?, db.account(&id)?, db.host_by_key(&id)?))
@@ -137,7 +150,7 @@ impl Context {
         let account = account.filter(|_| caller.may(rules::SUBMIT));
         let nickname = host.filter(|_| caller.may(rules::MANAGE_ACCOUNT)).map(|host| host.nickname);
         let name = account.as_ref().map(|account| account.name.clone()).or(nickname);
-        Ok(name.map(|name| User { key, account, name, caller }))
+        Ok(name.map(|name| User { holder, account, name, caller }))
     }
 
     /// Translates a string into the visitor's language.
@@ -268,12 +281,29 @@ impl Context {
         self.caller.clone().request(request).map_err(|_denial| self.forbidden())
     }
 
-    pub(crate) fn key(&self) -> Result<PublicKey, Status> {
-        self.user.as_ref().map(|user| user.key).ok_or_else(|| self.forbidden())
+    pub(crate) fn holder(&self) -> Result<Holder, Status> {
+        self.user.as_ref().map(|user| user.holder).ok_or_else(|| self.forbidden())
     }
 
-    pub(crate) fn engine_key(&self) -> Result<Key, Status> {
-        Ok(Key(*self.key()?.as_bytes()))
+    pub(crate) fn key(&self) -> Result<PublicKey, Status> {
+        match self.holder()? {
+            Holder::Key(key) => Ok(key),
+            Holder::Code(_) => Err(self.forbidden()),
+        }
+    }
+
+    /// The newest jobs that the user may see, optionally of one submitter and before an id.
+    pub(crate) async fn list_jobs(
+        &self,
+        filter: (Option<Key>, Option<JobId>),
+        limit: usize,
+    ) -> Result<Vec<Job>, Status> {
+        let caller = self.caller.clone();
+        self.site.read_store(move |db| caller.list_jobs(db, rules::SEE_JOB, filter, limit)).await
+    }
+
+    pub(crate) fn may_see(&self, job: &Job) -> bool {
+        self.may_use(rules::SEE_JOB, Object::Job(job))
     }
 
     /// Authorises a call of a gRPC `method`, such as `Jobs/Why`, with the session's key.

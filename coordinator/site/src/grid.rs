@@ -1,5 +1,6 @@
 //! The interface through which the site reads and changes the grid.
 
+use std::collections::BTreeMap;
 use std::io::Write;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -10,6 +11,7 @@ use manyhands_core::api::command::Command;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::internal::RestrictionKeys;
 use manyhands_core::internal::access::Grant;
 use manyhands_core::job::Job;
 use manyhands_core::job::manifest::Manifest;
@@ -179,6 +181,8 @@ pub struct UploadedJob {
     pub stages: Vec<UploadedStage>,
     /// The manifests whose jobs no browser tab may compute.
     pub without_browsers: Vec<Digest>,
+    /// The keys `hosts` and `confidential` of each manifest.
+    pub restrictions: BTreeMap<Digest, RestrictionKeys>,
     /// The job file's public description, if it has one.
     pub public: Option<v1::DescribeRequest>,
 }

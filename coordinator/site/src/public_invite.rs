@@ -94,7 +94,10 @@ mod tests {
         let validity = |uses_left, days: u32| {
             let (token, role) = (Digest::of(b""), Role::Host { volunteer: None });
             let expires_at = now.plus(Span::hours(days * 24));
-            Validity::of(Some(&StoredInvite { token, role, uses_left, expires_at }), now)
+            Validity::of(
+                Some(&StoredInvite { token, role, group: None, uses_left, expires_at }),
+                now,
+            )
         };
         assert_eq!(validity(11, 8), Validity::Valid);
         assert_eq!(validity(10, 8), Validity::AlmostUsedUp);

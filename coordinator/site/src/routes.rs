@@ -138,10 +138,10 @@ fn service(site: Arc<SiteState>, route: &'static Route) -> MethodRouter {
 async fn respond(cx: &mut Context, route: &Route) -> PageResult {
     let grant = cx.load(route.name).await?;
     let response = (route.page)(cx).await?;
-    if cx.user.is_none() || response.body().size_hint().exact().is_some() {
+    if grant.caller().key().is_none() || response.body().size_hint().exact().is_some() {
         return Ok(response);
     }
-    // A download may outlast its user's permission.
+    // A download may outlast its key's permission. Those without a key have only public data.
     Ok(response.map(|body| {
         let chunks = body.into_data_stream().map_err(|error| Status::from_error(error.into()));
         Body::from_stream(cx.site.grid.guard(grant, Box::pin(chunks)))

@@ -1,15 +1,15 @@
 //! Login tickets and browser sessions for the site.
 //!
 //! A caller that proves its key gets a link with a ticket, which a browser exchanges for a session.
-//! Both only identify the key: its permissions are looked up on each request. A cluster keeps them
-//! in its database, and a single coordinator in memory. Only digests of the secrets are stored.
+//! Both only identify the key, or a recovery code: permissions are looked up on each request. A
+//! cluster keeps them in its database, and a single coordinator in memory.
+//! Only digests of the secrets are stored.
 
 use manyhands_core::base::digest::Digest;
-use manyhands_core::base::key::Key;
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_proto::identity::PublicKey;
 use manyhands_store::postgres::{DatabaseUrl, Postgres};
-use manyhands_store::sql::{Queries as _, Sql, params};
+use manyhands_store::sql::{Queries as _, params};
 use tonic::Status;
 
 use crate::async_sql::AsyncSql;
@@ -47,6 +47,34 @@ pub(crate) enum Kind {
     Session,
 }
 
+/// Whom a ticket or session stands for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Holder {
+    Key(PublicKey),
+    /// Whoever entered the recovery code with this digest.
+    Code(Digest),
+}
+
+const CODE_PREFIX: &str = "code-";
+
+impl Holder {
+    /// The start of its secrets, and the value of the column `key`.
+    fn encode(self) -> (String, [u8; 32]) {
+        match self {
+            Self::Key(key) => (key.to_string(), *key.as_bytes()),
+            Self::Code(code) => (format!("{CODE_PREFIX}{code}"), code.0),
+        }
+    }
+
+    fn of_secret(secret: &str) -> Option<Self> {
+        let (name, _) = secret.split_once('.')?;
+        match name.strip_prefix(CODE_PREFIX) {
+            Some(code) => code.parse().ok().map(Self::Code),
+            None => name.parse().ok().map(Self::Key),
+        }
+    }
+}
+
 impl Kind {
     fn lifetime(self) -> Span {
         match self {
@@ -77,26 +105,36 @@ impl SessionStore {
         is_scientist: bool,
         now: Timestamp,
     ) -> Result<String, Status> {
+        self.link_for(Holder::Key(key), is_scientist, now).await
+    }
+
+    pub(crate) async fn link_for(
+        &self,
+        holder: Holder,
+        is_scientist: bool,
+        now: Timestamp,
+    ) -> Result<String, Status> {
         let no_site = "this project has no site; its operator can start one with `manyhands \
             coordinator --site`";
         let address = self.address.as_ref().ok_or_else(|| Status::failed_precondition(no_site))?;
         if !is_scientist && self.count_keys().await? >= KEYS_MAX {
             return Err(Status::unavailable("too many users are signed in: try again later"));
         }
-        Ok(format!("{address}/login/{}", self.issue(Kind::Ticket, key, now).await?))
+        Ok(format!("{address}/login/{}", self.issue(Kind::Ticket, holder, now).await?))
     }
 
     /// Creates a ticket or session, and returns its secret.
     pub(crate) async fn issue(
         &self,
         kind: Kind,
-        key: PublicKey,
+        holder: Holder,
         now: Timestamp,
     ) -> Result<String, Status> {
         let mut random = [0; 16];
         getrandom::fill(&mut random).map_err(|error| Status::unavailable(error.to_string()))?;
-        let secret = format!("{key}.{:032x}", u128::from_be_bytes(random));
-        let (digest, key) = (Digest::of(secret.as_bytes()), *key.as_bytes());
+        let (name, key) = holder.encode();
+        let secret = format!("{name}.{:032x}", u128::from_be_bytes(random));
+        let digest = Digest::of(secret.as_bytes());
         let until = now.plus(kind.lifetime()).0.cast_signed();
         let insert = self.db.run(move |db| {
             let sql = "insert into session values (?1, ?2, ?3,
@@ -110,13 +148,13 @@ impl SessionStore {
         Ok(secret)
     }
 
-    /// The key that an unexpired secret was issued to.
+    /// Whom an unexpired secret was issued to.
     pub(crate) async fn holder(
         &self,
         kind: Kind,
         secret: &str,
         now: Timestamp,
-    ) -> Result<Option<PublicKey>, Status> {
+    ) -> Result<Option<Holder>, Status> {
         let sql = "select 1 from session where digest = ?1 and kind = ?2 and until > ?3";
         self.find(sql, kind, secret, now).await
     }
@@ -127,19 +165,9 @@ impl SessionStore {
         kind: Kind,
         secret: &str,
         now: Timestamp,
-    ) -> Result<Option<PublicKey>, Status> {
+    ) -> Result<Option<Holder>, Status> {
         let sql = "delete from session where digest = ?1 and kind = ?2 and until > ?3 returning 1";
         self.find(sql, kind, secret, now).await
-    }
-
-    /// Ends the sessions of these keys, except the one with the secret `kept`.
-    pub(crate) async fn end_others(&self, keys: Vec<Key>, kept: &str) -> Result<(), Status> {
-        let kept = Digest::of(kept.as_bytes());
-        let sql = "delete from session where key = ?1 and digest != ?2";
-        let end = move |db: &dyn Sql| {
-            keys.iter().try_for_each(|key| db.execute(sql, params![key.0, kept.0]).map(drop))
-        };
-        self.db.run(end).await
     }
 
     /// Deletes expired secrets.
@@ -153,20 +181,18 @@ impl SessionStore {
         Ok(count_keys.await?.unwrap_or(0))
     }
 
-    /// The key is part of the secret, so the stored digest authenticates it.
+    /// The holder is part of the secret, so the stored digest authenticates it.
     async fn find(
         &self,
         sql: &'static str,
         kind: Kind,
         secret: &str,
         now: Timestamp,
-    ) -> Result<Option<PublicKey>, Status> {
-        let Some(key) = secret.split_once('.').and_then(|(key, _)| key.parse().ok()) else {
-            return Ok(None);
-        };
+    ) -> Result<Option<Holder>, Status> {
+        let Some(holder) = Holder::of_secret(secret) else { return Ok(None) };
         let (digest, now) = (Digest::of(secret.as_bytes()), now.0.cast_signed());
         let row = self.db.run(move |db| db.number(sql, params![digest.0, kind as u8, now]));
-        Ok(row.await?.map(|_| key))
+        Ok(row.await?.map(|_| holder))
     }
 }
 
@@ -183,9 +209,11 @@ mod tests {
         let holder = async |kind, secret: &str, at| store.holder(kind, secret, at).await.unwrap();
         let no_site = store.link(ada, true, now).await.unwrap_err();
         assert_eq!(no_site.code(), tonic::Code::FailedPrecondition);
+        let names = [eve, ada].map(|key| key.to_string());
+        let [ada, eve] = [ada, eve].map(Holder::Key);
         let ticket = store.issue(Kind::Ticket, ada, now).await.unwrap();
         let eve_ticket = store.issue(Kind::Ticket, eve, now).await.unwrap();
-        let forged = eve_ticket.replace(&eve.to_string(), &ada.to_string());
+        let forged = eve_ticket.replace(&names[0], &names[1]);
         assert_eq!(holder(Kind::Ticket, &forged, now).await, None);
         assert_eq!(holder(Kind::Session, &ticket, now).await, None);
         assert_eq!(holder(Kind::Ticket, &ticket, now.plus(Span::minutes(5))).await, None);

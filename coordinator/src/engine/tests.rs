@@ -39,7 +39,7 @@ impl Fixture {
 fn invite(n: u32) -> Command {
     let token = Digest::of(&n.to_le_bytes());
     let (role, expires_at) = (Role::Scientist, Timestamp(u64::MAX));
-    Command::Invite(Invite { token, role, uses_left: 1, expires_at })
+    Command::Invite(Invite { group: None, token, role, uses_left: 1, expires_at })
 }
 
 #[tokio::test]

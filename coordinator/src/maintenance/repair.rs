@@ -8,7 +8,6 @@ use std::fs;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use manyhands_core::api::command::Command;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::UnitId;
@@ -56,7 +55,7 @@ pub(crate) async fn run(shared: Arc<Shared>) {
         let batch = shared.repairs.batch(last);
         last = batch.last().copied();
         restore_from_cache(&shared, &batch).await;
-        request_from_workers(&shared, &batch, round);
+        request_from_workers(&shared, &batch, round).await;
         sleep(ROUND).await;
         if last.is_some()
             && let Err(error) = recompute(&shared, batch).await
@@ -102,12 +101,22 @@ async fn restore_from_cache(shared: &Shared, batch: &[Damage]) {
     }
 }
 
-fn request_from_workers(shared: &Shared, batch: &[Damage], round: u64) {
-    let blobs = batch.iter().filter_map(|damage| damage.blob());
-    let digests: Vec<Bytes> = blobs.map(|blob| Bytes::copy_from_slice(&blob.0)).collect();
-    if !digests.is_empty() {
+async fn request_from_workers(shared: &Shared, batch: &[Damage], round: u64) {
+    let lost: Vec<_> = batch.iter().filter_map(|it| Some((it.blob()?, it.job))).collect();
+    if lost.is_empty() {
+        return;
+    }
+    let blobs = shared.reader.read(move |store| {
+        let with_job = |(blob, job)| {
+            let confidential = store.job(job)?.filter(|job| job.restrictions.is_confidential);
+            Ok((blob, confidential.map(|job| job.id)))
+        };
+        lost.into_iter().map(with_job).collect()
+    });
+    // After an error, the next round asks again.
+    if let Ok(blobs) = blobs.await {
         let groups = shared.hub.connected_locally().div_ceil(HOSTS_PER_ROUND) as u64;
-        shared.repairs.request.send_replace(BlobRequest { digests, groups, round });
+        shared.repairs.request.send_replace(BlobRequest { blobs, groups, round });
     }
 }
 

@@ -7,16 +7,20 @@ use manyhands_core::api::command::{Administer, Command, Delete, ExpiryMark};
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::JobId;
+use manyhands_core::base::limits::PAGE_MAX;
+use manyhands_core::base::time::Span;
+use manyhands_core::internal::{BlobAccess, ReaderChange};
 use manyhands_core::job::Job;
 use manyhands_core::job::retention::Action;
 use manyhands_core::query::{own_stages, temporary_since};
 use manyhands_core::store::{Store, StoreError};
+use manyhands_store::SqlStore;
 
 use crate::auth::engine_key;
 use crate::clock;
 use crate::engine::EngineError;
 use crate::shared::Shared;
-use crate::storage::blobs::{BlobError, BlobStats, Swept, WatermarkAction};
+use crate::storage::blobs::{BlobError, BlobStats, Blobs, Swept, WatermarkAction};
 use crate::storage::references::{ReferenceError, References, all_jobs};
 use crate::storage::watermark::Watermark;
 
@@ -53,10 +57,12 @@ pub(crate) async fn run(shared: Arc<Shared>) {
             let is_referenced = |digest: &Digest| references.may_need(digest);
             let before = started_at.checked_sub(grace).unwrap_or(UNIX_EPOCH);
             secrets.sweep(before, is_referenced).map_err(BlobError::Io)?;
-            Ok::<_, ReferenceError>(blobs.sweep_since(started_at, is_referenced)?)
+            let swept = blobs.sweep_since(started_at, is_referenced)?;
+            Ok::<_, ReferenceError>((swept, unused_readers(&store, &blobs, &references)?))
         };
         match tokio::task::spawn_blocking(sweep).await {
-            Ok(Ok(Swept { removed: BlobStats { blobs, bytes }, left })) => {
+            Ok(Ok((Swept { removed: BlobStats { blobs, bytes }, left }, unused))) => {
+                drop_readers(&shared, &unused).await;
                 shared.metrics.set_blob_bytes(left.bytes);
                 tracing::info!(blobs, bytes, "removed unreferenced blobs");
             }
@@ -65,6 +71,37 @@ pub(crate) async fn run(shared: Arc<Shared>) {
             }
             Err(_cancelled) => return,
         }
+    }
+}
+
+/// The blobs that have a list of readers, but are neither stored nor referenced.
+fn unused_readers(
+    store: &SqlStore,
+    blobs: &Blobs,
+    references: &References,
+) -> Result<Vec<Digest>, ReferenceError> {
+    let mut unused = Vec::new();
+    let mut after = None;
+    loop {
+        let mut page = store.restricted_blobs(after, PAGE_MAX)?;
+        after = page.get(PAGE_MAX - 1).copied();
+        page.retain(|blob| !references.may_need(blob));
+        for blob in page {
+            unused.extend(blobs.size(&blob)?.is_none().then_some(blob));
+        }
+        if after.is_none() {
+            return Ok(unused);
+        }
+    }
+}
+
+/// An upload adds its reader before its blob is stored, so recent readers stay.
+async fn drop_readers(shared: &Shared, blobs: &[Digest]) {
+    let change = ReaderChange::DropBefore(clock::engine::now().minus(Span::hours(24)));
+    for blobs in blobs.chunks(PAGE_MAX) {
+        let command = Command::SetBlobAccess(BlobAccess { blobs: blobs.to_vec(), change });
+        // After an error, the next sweep finds them again.
+        drop(shared.engine.call(command).await);
     }
 }
 

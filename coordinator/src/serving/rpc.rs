@@ -4,6 +4,7 @@
 
 mod access;
 mod admin;
+mod blob_access;
 mod blobs;
 mod cluster;
 mod discovery;
@@ -21,6 +22,7 @@ use std::sync::Arc;
 use manyhands_proto::v1::admin_server::AdminServer;
 use manyhands_proto::v1::blobs_server::BlobsServer;
 use manyhands_proto::v1::cluster_server::ClusterServer;
+use manyhands_proto::v1::confidentiality_server::ConfidentialityServer;
 use manyhands_proto::v1::jobs_server::JobsServer;
 use manyhands_proto::v1::ledger_server::LedgerServer;
 use manyhands_proto::v1::peers_server::PeersServer;
@@ -33,9 +35,10 @@ use manyhands_proto::v1::work_server::WorkServer;
 use tonic::service::Routes;
 
 pub(super) use self::admin::Admin;
+pub(super) use self::blob_access::record_upload;
 pub(super) use self::blobs::stream_blob;
 pub(super) use self::jobs::{Jobs, copy_reused_results, expand_stages, submit_upload};
-pub(super) use self::work::{erase_host, serve_tab};
+pub(super) use self::work::{complete_account_changes, erase_host, serve_tab};
 use crate::cluster::FRAME_BYTES_MAX;
 use crate::shared::Shared;
 
@@ -51,6 +54,7 @@ pub(crate) fn routes(shared: &Arc<Shared>) -> Routes {
     Routes::new(service!(WorkServer, work::Work, max))
         .add_service(service!(JobsServer, Jobs, max))
         .add_service(service!(PlansServer, Jobs, max))
+        .add_service(service!(ConfidentialityServer, Jobs, max))
         .add_service(service!(BlobsServer, blobs::BlobService, max))
         .add_service(service!(TransfersServer, transfers::Transfers, max))
         .add_service(service!(LedgerServer, ledger::Ledger, max))

@@ -24,9 +24,11 @@ use manyhands_site::{
     Grid, GridInfo, JobsService, Notice, RemoteControl, Site, StatusStream, StoreQuery, TabSocket,
     UploadedJob, WriteResult,
 };
+use tokio::runtime::Handle;
 use tonic::Status;
 
-use super::rpc::{Admin, Jobs, erase_host, serve_tab, stream_blob, submit_upload};
+use super::rpc::{Admin, Jobs, erase_host, record_upload, serve_tab, stream_blob, submit_upload};
+use crate::auth::engine_key;
 use crate::clock;
 use crate::engine::Reader;
 use crate::shared::Shared;
@@ -39,6 +41,23 @@ const CHUNK_BYTES: usize = 256 << 10;
 ///
 /// The binary supplies this function, because only the client knows the job file format.
 pub type JobReader = fn(&Path, JobSecret, &Blobs) -> Result<UploadedJob, String>;
+
+tokio::task_local! {
+    /// The coordinator and the scientist for whom a [`JobReader`] runs, which its signature lacks.
+    static UPLOADER: (Arc<Shared>, PublicKey);
+}
+
+/// A [`JobReader`] calls this before it stores blobs, with the job file's key `confidential`. It
+/// records who may read them. Blocks.
+///
+/// # Errors
+/// If that cannot be stored, or no job file is being read.
+pub fn announce_upload(blobs: Vec<Digest>, confidential: Option<bool>) -> Result<(), String> {
+    let (shared, key) = UPLOADER.try_with(Clone::clone).map_err(|error| error.to_string())?;
+    let is_confidential = confidential.unwrap_or(shared.config.jobs.confidential);
+    let recorded = record_upload(&shared, engine_key(key), blobs, is_confidential);
+    Handle::current().block_on(recorded).map_err(|status| status.message().to_owned())
+}
 
 /// A site that is ready to serve.
 #[derive(Debug)]
@@ -143,7 +162,10 @@ impl Grid for Adapter {
 
     fn read_job_file(&self, path: &Path, submitter: PublicKey) -> Result<UploadedJob, String> {
         let read = self.job_reader.ok_or("this coordinator does not accept job files")?;
-        read(path, self.shared.identity.job_secret(Some(&submitter)), &self.shared.blobs)
+        let secret = self.shared.identity.job_secret(Some(&submitter));
+        UPLOADER.sync_scope((Arc::clone(&self.shared), submitter), || {
+            read(path, secret, &self.shared.blobs)
+        })
     }
 
     async fn submit_plan(

@@ -36,7 +36,9 @@ use crate::config::{Config, Suspension, to_span};
 use crate::engine::{EngineError, EngineHandle, Hub, OpenEngineError, Reader};
 use crate::maintenance::scrub;
 use crate::metrics::SharedMetrics;
-use crate::shared::{NoticeFeed, Origin, Peers, Repairs, Shared, Start, UploadBudgets};
+use crate::shared::{
+    LeasedBlobs, NoticeFeed, Origin, Peers, Repairs, Shared, Start, UploadBudgets,
+};
 use crate::storage::blobs::{BlobError, WatermarkAction};
 use crate::storage::database::Database;
 use crate::storage::folder::{
@@ -124,6 +126,7 @@ async fn open(config: Config) -> Result<Coordinator, RunError> {
         blobs,
         secrets,
         repairs: Repairs::default(),
+        leased_blobs: LeasedBlobs::default(),
         peers,
         origin,
         community,
@@ -265,8 +268,9 @@ async fn open_site(
 /// The engine's part of the configuration.
 fn settings(config: &Config) -> Settings {
     let Suspension { answers, rest, rest_max } = config.suspension;
-
+    let public_token = config.site.as_ref().and_then(|site| site.invite.as_ref()?.token());
     Settings {
+        public_invite: public_token.map(|token| Digest::of(token.as_str().as_bytes())),
         open_enrolment: config.open_enrolment,
         invalid_max: answers,
         rest_base: to_span(rest),
@@ -344,7 +348,15 @@ async fn try_admit(engine: &EngineHandle, reader: &Reader, key: Key) -> Result<(
     let token = Digest::of(&[b"the operator's own invite", key.as_bytes().as_slice()].concat());
     let role = invite::Role::Scientist;
     let expires_at = Timestamp(u64::MAX);
-    engine.call(Command::Invite(invite::Invite { token, role, uses_left: 1, expires_at })).await?;
+    engine
+        .call(Command::Invite(invite::Invite {
+            group: None,
+            token,
+            role,
+            uses_left: 1,
+            expires_at,
+        }))
+        .await?;
     let name = "operator".to_owned();
     engine.call(Command::Admit(Admit { key, name, token })).await.map(drop)
 }

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use manyhands_core::base::digest::Digest;
+use manyhands_core::job::manifest::Manifest;
+use manyhands_proto::convert::{MANIFEST_BYTES_MAX, decode_manifest};
 use tonic::Status;
 
 use super::status::{self, unexpected_reply};
@@ -31,6 +33,12 @@ pub(crate) async fn read_blob<T: Send + 'static>(
 ) -> Result<T, Status> {
     let store = blobs.clone();
     run_transfer(blobs.read_permit(digest).await, move || read(&store)).await
+}
+
+pub(super) async fn read_manifest(blobs: &Blobs, digest: Digest) -> Result<Manifest, Status> {
+    let bytes_max = MANIFEST_BYTES_MAX as u64;
+    let read = move |blobs: &Blobs| Ok(decode_manifest(&blobs.get(&digest, bytes_max)?));
+    read_blob(blobs, digest, read).await?.map_err(status::wire)
 }
 
 /// The sizes of the stored blobs among `digests`. Restarts their grace period.

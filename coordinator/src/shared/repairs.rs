@@ -8,7 +8,9 @@ use bytes::Bytes;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::limits::REPAIR_BATCH;
+use manyhands_core::store::StoreError;
 use manyhands_proto::v1;
+use manyhands_store::SqlStore;
 use tokio::sync::watch;
 
 use crate::storage::damage::{Damage, Lost};
@@ -22,19 +24,34 @@ pub(crate) struct Repairs {
 }
 
 /// Lost blobs, and which hosts are asked for them in this round.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct BlobRequest {
-    pub(crate) digests: Vec<Bytes>,
+    /// Each blob, with its job if that is confidential.
+    pub(crate) blobs: Vec<(Digest, Option<JobId>)>,
     /// Hosts are split into this many groups, and one group is asked per round.
     pub(crate) groups: u64,
     pub(crate) round: u64,
 }
 
 impl BlobRequest {
-    /// The message for this host, if it is asked.
-    pub(crate) fn for_host(&self, host: HostId) -> Option<v1::LostBlobs> {
-        let is_asked = host.0.wrapping_add(self.round).is_multiple_of(self.groups.max(1));
-        is_asked.then(|| v1::LostBlobs { digests: self.digests.clone() })
+    /// Whether this host is asked in this round.
+    pub(crate) fn asks(&self, host: HostId) -> bool {
+        host.0.wrapping_add(self.round).is_multiple_of(self.groups.max(1))
+    }
+
+    /// The message for a host. It names a confidential job's blobs only to that job's hosts.
+    pub(crate) fn message(
+        &self,
+        host: HostId,
+        store: &SqlStore,
+    ) -> Result<v1::LostBlobs, StoreError> {
+        let mut digests = Vec::new();
+        for (blob, job) in &self.blobs {
+            if job.map_or(Ok(true), |job| store.has_helped(job, host))? {
+                digests.push(Bytes::copy_from_slice(&blob.0));
+            }
+        }
+        Ok(v1::LostBlobs { digests })
     }
 }
 

@@ -4,8 +4,8 @@ use manyhands_core::api::refusal::Refusal;
 use manyhands_core::base::time::Span;
 use manyhands_core::internal::access::Denial;
 use manyhands_core::internal::{
-    CommitmentMismatch, HostNotTrusted, QuotaExceeded, RequirementNotMet, SelfAssignmentDisabled,
-    StateMismatch,
+    AccountError, CommitmentMismatch, HostNotTrusted, QuotaExceeded, RequirementNotMet,
+    SelfAssignmentDisabled, StateMismatch,
 };
 use manyhands_core::query::Answer;
 use manyhands_proto::convert::WireError;
@@ -27,6 +27,9 @@ pub(crate) fn refused(refusal: &Refusal) -> Status {
         Refusal::HostForgotten(_) | Refusal::HostRevoked { .. } | Refusal::AccountBanned { .. } => {
             with_pushback(status, BLOCKED_RETRY_DELAY)
         }
+        Refusal::Account(AccountError::AwaitsApproval(_) | AccountError::Removed { .. }) => {
+            with_pushback(status, APPROVAL_RETRY_DELAY)
+        }
         _ => status,
     }
 }
@@ -34,6 +37,9 @@ pub(crate) fn refused(refusal: &Refusal) -> Status {
 /// The retry delay for a host that is permanently suspended, revoked or erased. It is long to avoid
 /// useless load, and finite because the host may be pardoned.
 const BLOCKED_RETRY_DELAY: Span = Span::hours(24);
+
+/// The retry delay for a host that a person may admit at any moment.
+const APPROVAL_RETRY_DELAY: Span = Span::seconds(20);
 
 fn code(refusal: &Refusal) -> Code {
     match refusal {
@@ -49,6 +55,8 @@ fn code(refusal: &Refusal) -> Code {
         | Refusal::InviteExpired
         | Refusal::InviteUsedUp
         | Refusal::Link(_)
+        | Refusal::Account(_)
+        | Refusal::Restriction(_)
         | Refusal::LeaseExpired(_)
         | Refusal::TooFewVolunteers { .. }
         | Refusal::OtherManifest { .. } // signed for a different manifest

@@ -5,6 +5,7 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{JobId, UnitId};
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::internal::HostGroup;
 use manyhands_core::store::StoreError;
 
 /// Converts to SQL's signed integers, saturating at `i64::MAX`.
@@ -82,4 +83,8 @@ pub(super) fn exactly_two<T>(
     let items: Vec<T> = items.collect::<Result<_, _>>()?;
     let count = items.len();
     items.try_into().map_err(|_other| corrupt(field, format!("expected 2 entries, found {count}")))
+}
+
+pub(crate) fn group(name: Option<String>) -> Result<Option<HostGroup>, StoreError> {
+    name.map(|name| name.parse().map_err(|error| corrupt("group", error))).transpose()
 }

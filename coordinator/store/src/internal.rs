@@ -2,10 +2,13 @@
 //!
 //! It has queries for the website, and the usual terms for released names that cannot be changed.
 
+mod confidential;
+
 use manyhands_core::base::id::{HostId, UnitId, VolunteerId};
 use manyhands_core::job::Job;
 use manyhands_core::store::{Store, StoreError};
 
+pub use self::confidential::Recipient;
 use crate::codec::unsigned;
 use crate::postgres::Outage;
 use crate::sql::Queries as _;

@@ -10,6 +10,7 @@ mod body;
 mod checkpoint;
 mod codec;
 mod columns;
+mod confidential;
 mod copy;
 mod decode;
 mod disputes;

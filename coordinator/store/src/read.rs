@@ -44,7 +44,8 @@ macro_rules! rows {
     };
     (volunteer $tail:literal) => {
         concat!(
-            "select id, name, joined_at, merged_into, link, link_expires_at, recovery ",
+            "select id, name, joined_at, merged_into, link, link_expires_at, recovery, ",
+            "first_code_by, first_code_until ",
             "from volunteer ",
             $tail
         )

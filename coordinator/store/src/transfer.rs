@@ -23,9 +23,22 @@ const fn table(name: &'static str, keys: usize, columns: &'static str) -> Table 
 /// The tables of `coordinator.db`.
 #[must_use]
 pub fn engine() -> Vec<Table> {
+    let columns = "id, name, joined_at, merged_into, link, link_expires_at, recovery, \
+                   first_code_by, first_code_until";
+    let added =
+        [table("blob_reader", 2, "digest, key, at"), table("recipient", 2, "unit, host, at")];
+    with_volunteer_columns(columns).chain(added).collect()
+}
+
+pub(crate) fn engine_without_access() -> Vec<Table> {
     let columns = "id, name, joined_at, merged_into, link, link_expires_at, recovery";
-    let update = |old: Table| if old.name == "volunteer" { Table { columns, ..old } } else { old };
-    engine_without_accounts().into_iter().map(update).collect()
+    with_volunteer_columns(columns).collect()
+}
+
+fn with_volunteer_columns(columns: &'static str) -> impl Iterator<Item = Table> {
+    let update =
+        move |old: Table| if old.name == "volunteer" { Table { columns, ..old } } else { old };
+    engine_without_accounts().into_iter().map(update)
 }
 
 pub(crate) fn engine_without_accounts() -> Vec<Table> {

@@ -39,6 +39,8 @@ impl<C: Sql> SqlStore<C> {
             Write::AppendLedger(row) => ledger::append(&self.connection, &row),
             RecordVote { host, unit } => self.record_vote(host, unit),
             Write::KeepEvidence { host, of: evidence } => self.put_evidence(host, &evidence),
+            Write::SetBlobAccess(access, at) => self.set_blob_access(&access, at),
+            Write::AddRecipient { unit, host, at } => self.add_recipient(unit, host, at),
             AppendAuditLog(entry) => self.put_audit_log_entry(&entry),
         }
     }
@@ -110,10 +112,12 @@ impl<C: Sql> SqlStore<C> {
     fn put_volunteer(&self, volunteer: &Volunteer) -> Result<(), StoreError> {
         self.execute(
             "insert into volunteer
-                 (id, name, joined_at, merged_into, link, link_expires_at, recovery)
-             values (?1, ?2, ?3, ?4, ?5, ?6, ?7)
+                 (id, name, joined_at, merged_into, link, link_expires_at, recovery,
+                  first_code_by, first_code_until)
+             values (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)
              on conflict (id) do update set name = ?2, joined_at = ?3, merged_into = ?4,
-                 link = ?5, link_expires_at = ?6, recovery = ?7",
+                 link = ?5, link_expires_at = ?6, recovery = ?7, first_code_by = ?8,
+                 first_code_until = ?9",
             params![
                 signed(volunteer.id.0),
                 volunteer.name,
@@ -122,6 +126,8 @@ impl<C: Sql> SqlStore<C> {
                 volunteer.link.map(|(code, _)| code.0),
                 volunteer.link.map(|(_, expires_at)| stamp(expires_at)),
                 volunteer.recovery.map(|code| code.0),
+                volunteer.first_code.map(|first| signed(first.by.0)),
+                volunteer.first_code.map(|first| stamp(first.until)),
             ],
         )
     }

@@ -75,6 +75,7 @@ async fn invites_can_be_listed_and_revoked() {
     let mut owner = grid.operator().await;
     let before = invites(&mut owner).await.unwrap();
     let request = v1::InviteRequest {
+        group: String::new(),
         role: v1::Role::Host.into(),
         volunteer: "Ada".to_owned(),
         uses_max: 3,

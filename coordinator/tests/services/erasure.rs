@@ -37,17 +37,6 @@ async fn hosts(grid: &Grid) -> Vec<v1::Host> {
     grid.operator().await.admin.hosts(page).await.unwrap().into_inner().hosts
 }
 
-/// Skips messages until the stream fails, and returns the error.
-async fn stream_error(worker: &mut Worker) -> Status {
-    loop {
-        match worker.next().await {
-            Ok(Some(_before)) => {}
-            Ok(None) => panic!("the stream closed without an error"),
-            Err(status) => return status,
-        }
-    }
-}
-
 /// Whether any database file contains `text`.
 fn is_in_database(folder: &Path, text: &str) -> bool {
     let files = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
@@ -117,7 +106,7 @@ async fn erased_host_is_disconnected_and_removed_from_database() {
     for text in [NICKNAME, VOLUNTEER] {
         assert!(!is_in_database(grid.dir(), text), "{text}");
     }
-    let status = stream_error(&mut worker).await;
+    let status = worker.stream_error().await;
     assert_eq!(status.code(), Code::PermissionDenied, "{status}");
     assert!(status.message().contains("was erased"), "{status}");
     assert_eq!(pushback(&status), Some(Span::hours(24)), "the worker must back off");

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 use std::path::Path;
-use std::sync::atomic::{AtomicU8, Ordering};
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use bytes::Bytes;
 use manyhands_coordinator::{Config, Coordinator, RunError};
@@ -29,7 +29,7 @@ use tonic::Status;
 use crate::worker::Worker;
 
 /// The next identity seed, so that every client has a distinct key.
-static SEED: AtomicU8 = AtomicU8::new(1);
+static SEED: AtomicU32 = AtomicU32::new(1);
 
 /// A running coordinator.
 pub(crate) struct Grid {
@@ -52,7 +52,7 @@ pub(crate) fn config(dir: &Path) -> Config {
 }
 
 pub(crate) fn fresh_identity() -> Identity {
-    Identity::from_seed(&[SEED.fetch_add(1, Ordering::Relaxed); 32])
+    Identity::from_seed(&Digest::of(&SEED.fetch_add(1, Ordering::Relaxed).to_le_bytes()).0)
 }
 
 impl Grid {
@@ -131,12 +131,20 @@ impl Grid {
     }
 
     pub(crate) async fn token(&self, role: v1::Role, volunteer: &str) -> String {
-        let request = v1::InviteRequest {
-            role: role.into(),
-            volunteer: volunteer.to_owned(),
-            uses_max: 1,
-            expires_at_ms: 0,
-        };
+        let volunteer = volunteer.to_owned();
+        self.token_for(v1::InviteRequest { role: role.into(), volunteer, ..Default::default() })
+            .await
+    }
+
+    /// Enrols and attaches a host of a new volunteer in a group.
+    pub(crate) async fn host_in(&self, group: &str) -> Worker {
+        let (role, group) = (v1::Role::Host.into(), group.to_owned());
+        let token = self.token_for(v1::InviteRequest { role, group, ..Default::default() }).await;
+        Worker::enrol(self, fresh_identity(), &token).await
+    }
+
+    async fn token_for(&self, request: v1::InviteRequest) -> String {
+        let request = v1::InviteRequest { uses_max: 1, ..request };
         self.operator().await.admin.invite(request).await.unwrap().into_inner().token
     }
 }
@@ -148,6 +156,10 @@ pub(crate) struct Client {
     pub(crate) blobs: BlobsClient<Channel>,
     pub(crate) admin: AdminClient<Channel>,
     pub(crate) work: WorkClient<Channel>,
+    /// The host group of the jobs that it submits.
+    pub(crate) hosts: String,
+    /// Whether its uploads and jobs are confidential.
+    pub(crate) is_confidential: bool,
 }
 
 impl Client {
@@ -159,6 +171,8 @@ impl Client {
             blobs: BlobsClient::new(channel.clone()),
             admin: AdminClient::new(channel.clone()),
             work: WorkClient::new(channel),
+            hosts: String::new(),
+            is_confidential: false,
         }
     }
 
@@ -171,7 +185,11 @@ impl Client {
     }
 
     pub(crate) async fn put_as(&mut self, digest: Digest, bytes: &[u8]) -> Result<Digest, Status> {
-        let head = v1::PutHead { digest: digest_bytes(digest), size_bytes: bytes.len() as u64 };
+        let head = v1::PutHead {
+            confidential: self.is_confidential,
+            digest: digest_bytes(digest),
+            size_bytes: bytes.len() as u64,
+        };
         let mut chunks = vec![v1::PutChunk { head: Some(head), data: Bytes::new() }];
         let data = bytes.chunks(100_000).map(Bytes::copy_from_slice);
         chunks.extend(data.map(|data| v1::PutChunk { head: None, data }));
@@ -210,12 +228,20 @@ impl Client {
         manifest: &Manifest,
         secret: &[u8],
     ) -> Result<v1::SubmitReply, Status> {
-        let (_, digest) = encode_manifest(manifest).unwrap();
-        let signature = self.identity.sign(MANIFEST_SIGNATURE, &digest.0);
-        let signature = Bytes::copy_from_slice(&signature);
         let secret = Bytes::copy_from_slice(secret);
-        let request = v1::SubmitRequest { manifest: digest_bytes(digest), signature, secret };
+        let request = v1::SubmitRequest { secret, ..self.submission(manifest) };
         Ok(self.jobs.submit(request).await?.into_inner())
+    }
+
+    pub(crate) fn submission(&self, manifest: &Manifest) -> v1::SubmitRequest {
+        let (_, digest) = encode_manifest(manifest).unwrap();
+        v1::SubmitRequest {
+            manifest: digest_bytes(digest),
+            signature: Bytes::copy_from_slice(&self.identity.sign(MANIFEST_SIGNATURE, &digest.0)),
+            secret: Bytes::new(),
+            hosts: self.hosts.clone(),
+            confidential: self.is_confidential.then_some(true),
+        }
     }
 
     pub(crate) async fn job(&mut self, job: u64) -> v1::Job {

@@ -1,8 +1,10 @@
 //! Integration tests of the coordinator's services, over real sockets with TLS and SQLite.
 #![expect(clippy::unwrap_used, reason = "a panic fails the test")]
 
+mod access;
 mod administrators;
 mod bad_input;
+mod confidential;
 mod discovery;
 mod erasure;
 mod grid;

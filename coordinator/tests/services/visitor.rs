@@ -30,17 +30,39 @@ impl Visitor {
     pub(crate) async fn signed_in(grid: &Grid, client: &Client) -> Self {
         let link =
             manyhands_proto::site::login(grid.connect(&client.identity).await).await.unwrap();
+        Self::with_link(grid, &link).await
+    }
+
+    pub(crate) async fn with_link(grid: &Grid, link: &str) -> Self {
         let (path, visitor) = (&link[link.find("/login").unwrap()..], Self::anonymous(grid));
         assert!(!visitor.get(path).await.contains("set-cookie"), "a GET request must not sign in");
         let response = visitor.request("POST", path, SAME_ORIGIN, "").await;
         assert_eq!(visitor.post(path, &[]).await, 403, "a link works once");
+        visitor.with_cookie_of(&response)
+    }
+
+    pub(crate) async fn with_recovery_code(grid: &Grid, code: &str) -> Self {
+        let visitor = Self::anonymous(grid);
+        let response = visitor.submit("/login", &[("code", code)]).await;
+        visitor.with_cookie_of(&response)
+    }
+
+    /// Creates a `link` or a `recovery` code for the signed-in volunteer.
+    pub(crate) async fn create_code(&self, kind: &str) -> String {
+        let page = self.submit("/me/account", &[("act", kind)]).await;
+        let (_, secret) = page.split_once("id=\"secret\"").expect(&page);
+        let code = &secret[secret.find("manyhands://").unwrap()..];
+        code[..code.find('<').unwrap()].replace("&amp;", "&")
+    }
+
+    fn with_cookie_of(self, response: &str) -> Self {
         let (cookie, _) = response
             .split_once("set-cookie: ")
             .unwrap()
             .1
             .split_once("; HttpOnly; SameSite=Lax; Path=/")
             .unwrap();
-        Self { cookie: cookie.to_owned(), ..visitor }
+        Self { cookie: cookie.to_owned(), ..self }
     }
 
     pub(crate) async fn get(&self, path: &str) -> String {
@@ -52,8 +74,12 @@ impl Visitor {
     }
 
     pub(crate) async fn post(&self, path: &str, fields: &[(&str, &str)]) -> u16 {
+        status(&self.submit(path, fields).await)
+    }
+
+    pub(crate) async fn submit(&self, path: &str, fields: &[(&str, &str)]) -> String {
         let form = form_urlencoded::Serializer::new(String::new()).extend_pairs(fields).finish();
-        status(&self.request("POST", path, SAME_ORIGIN, &form).await)
+        self.request("POST", path, SAME_ORIGIN, &form).await
     }
 
     pub(crate) async fn request(
@@ -80,7 +106,13 @@ impl Visitor {
         panic!("no {text} in {}", self.get(path).await);
     }
 
-    async fn send(&self, method: &str, path: &str, headers: &str, body: &str) -> TcpStream {
+    pub(crate) async fn send(
+        &self,
+        method: &str,
+        path: &str,
+        headers: &str,
+        body: &str,
+    ) -> TcpStream {
         let (Self { site, cookie }, length) = (self, body.len());
         let request = format!(
             "{method} {path} HTTP/1.0\r\nHost: {site}\r\nCookie: {cookie}\r\n{headers}\

@@ -127,6 +127,17 @@ impl Worker {
         }
     }
 
+    /// Skips messages until the stream fails, and returns the error.
+    pub(crate) async fn stream_error(&mut self) -> Status {
+        loop {
+            match self.next().await {
+                Ok(Some(_before)) => {}
+                Ok(None) => panic!("the stream closed without an error"),
+                Err(status) => return status,
+            }
+        }
+    }
+
     /// Waits for the next `JobEnded` notification.
     pub(crate) async fn ended_job(&mut self) -> u64 {
         while self.ended.is_empty() {
@@ -184,6 +195,12 @@ impl Worker {
     /// Requests one lease and waits for it.
     pub(crate) async fn lease(&mut self) -> v1::ReplicaId {
         self.replicas(1).await[0]
+    }
+
+    /// Leases one unit and reports this output.
+    pub(crate) async fn compute(&mut self, output: &[u8]) {
+        let replica = self.lease().await;
+        assert_eq!(self.report(vec![success(replica, output)]).await, []);
     }
 
     /// Adds a statement to each report and signs the batch. Malformed reports stay unchanged.

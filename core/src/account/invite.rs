@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::base::digest::Digest;
+use crate::base::group::HostGroup;
 use crate::base::time::Timestamp;
 
 /// The right to join. Only the secret's digest is stored, so a stolen database reveals no invite.
@@ -12,6 +13,8 @@ pub struct Invite {
     pub token: Digest,
     /// The role that the invite grants.
     pub role: Role,
+    /// The group that its hosts join.
+    pub group: Option<HostGroup>,
     /// The number of remaining uses.
     pub uses_left: u32,
     /// The expiry time.

@@ -1,9 +1,10 @@
-//! The audit log: a permanent record of administrators' actions.
+//! The audit log: a permanent record of administrators' actions, and of changes to accounts.
 
 use crate::account::invite::{Invite, Role};
 use crate::account::quota::Change;
 use crate::api::command::{Adjust, Appoint, Command, Pardon, Revoke};
 use crate::base::digest::Digest;
+use crate::base::group::SetGroup;
 use crate::base::key::Key;
 use crate::base::plural::counted;
 use crate::base::time::Timestamp;
@@ -14,14 +15,14 @@ use crate::internal::{
 /// Number of characters of an invite's id that are shown, enough to identify it within a grid.
 const SHORT_ID_CHARS: usize = 8;
 
-/// One action of an administrator.
+/// One action of an administrator or a volunteer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AuditLogEntry {
     /// The entry's sequence number, starting at 1.
     pub number: u64,
     /// The time of the action.
     pub at: Timestamp,
-    /// The administrator's key: a scientist's, or the coordinator's own.
+    /// The key of a scientist, a host or the coordinator.
     pub by: Key,
     /// A description that starts with a verb, such as `cancelled job 3`.
     pub what: String,
@@ -57,6 +58,11 @@ pub fn describe(command: &Command) -> (String, Option<Key>) {
             return ("revoked the right to submit jobs".to_owned(), Some(*scientist));
         }
         Command::Revoke(Revoke::Host { host, reason: _ }) => format!("revoked host {host}"),
+        Command::Approve(host) => format!("approved host {host}"),
+        Command::SetGroup(SetGroup { host, group }) => match group {
+            Some(group) => format!("put host {host} in the group `{group}`"),
+            None => format!("took host {host} out of its group"),
+        },
         // These commands are never wrapped in `Administer`.
         Command::Enrol(_)
         | Command::Admit(_)
@@ -82,12 +88,15 @@ pub fn describe(command: &Command) -> (String, Option<Key>) {
         | Command::Forget(_)
         | Command::SetCode(_)
         | Command::Merge(_)
+        | Command::ChangeAccount(_)
+        | Command::CompleteMerge(_)
+        | Command::SetBlobAccess(_)
         | Command::Administer(_) => "ran a non-administrative command".to_owned(),
     };
     (description, None)
 }
 
-fn short_id(id: &Digest) -> String {
+pub(crate) fn short_id(id: &Digest) -> String {
     id.to_string().chars().take(SHORT_ID_CHARS).collect()
 }
 
@@ -97,6 +106,8 @@ fn describe_invite(invite: &Invite) -> String {
         Role::Host { .. } => "a worker",
     };
     let uses = counted(invite.uses_left as usize, "use");
+    let group = invite.group.as_ref().map(|group| format!(" in the group `{group}`"));
+    let role = format!("{role}{}", group.unwrap_or_default());
     format!("created invite {} for {role}, valid for {uses}", short_id(&invite.token))
 }
 

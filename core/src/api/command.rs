@@ -3,10 +3,13 @@
 
 use crate::account::invite::Invite;
 use crate::account::quota::Change;
+use crate::api::account_change::ChangeAccount;
+use crate::api::blob_access::BlobAccess;
 pub use crate::api::linking::{Merge, SetCode};
 pub use crate::api::submit::{Expand, Expansion, ReuseMode, Submit, SubmitOptions};
 use crate::base::address_block::AddressBlock;
 use crate::base::digest::Digest;
+use crate::base::group::SetGroup;
 use crate::base::id::{HostId, JobId, ReplicaId, UnitId};
 use crate::base::key::Key;
 use crate::base::time::{Span, Timestamp};
@@ -99,6 +102,16 @@ pub enum Command {
     SetCode(SetCode),
     /// Merges two accounts of one person.
     Merge(Merge),
+    /// Changes a volunteer's account. Unlike the two before, it can give the recovery code.
+    ChangeAccount(ChangeAccount),
+    /// Performs the merge that this host asked for, if it is due.
+    CompleteMerge(HostId),
+    /// Admits a host that awaits approval. Reserved for the operator.
+    Approve(HostId),
+    /// Moves a host to another group. Reserved for the operator.
+    SetGroup(SetGroup),
+    /// Changes who may read blobs.
+    SetBlobAccess(BlobAccess),
 }
 
 /// A change of a job's [`Expiry`](crate::job::Expiry).

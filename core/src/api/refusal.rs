@@ -2,6 +2,7 @@
 
 use crate::account::invite::Role;
 pub use crate::account::quota::Reached;
+use crate::api::account_change::AccountError;
 use crate::base::digest::Digest;
 use crate::base::id::{HostId, JobId, ReplicaId, UnitId};
 use crate::base::key::Key;
@@ -10,6 +11,7 @@ use crate::base::time::{Span, Timestamp};
 use crate::host::linked::LINKED_MAX;
 use crate::host::{Host, HostState};
 use crate::job::requirement::{Kind, Misfit};
+use crate::job::restrictions::RestrictionError;
 use crate::unit::replica::OutputError;
 
 /// The reason why a command was refused. The message is shown to the caller.
@@ -285,6 +287,12 @@ pub enum Refusal {
         /// The host that was banned.
         banned: HostId,
     },
+    /// An account cannot be changed, or one of its hosts gets no work.
+    #[error("{0}")]
+    Account(AccountError),
+    /// A submission conflicts with the restrictions of another job.
+    #[error("{0}")]
+    Restriction(RestrictionError),
 }
 
 impl Refusal {
@@ -295,6 +303,13 @@ impl Refusal {
         }
         if let Some(revoked) = &host.revoked {
             return Some(Self::HostRevoked { host: host.id, reason: revoked.reason.clone() });
+        }
+        if let Some(removal) = host.pending().filter(|_| host.is_removed()) {
+            let left = removal.due_at.since(now);
+            return Some(Self::Account(AccountError::Removed { host: host.id, left }));
+        }
+        if host.awaits_approval() {
+            return Some(Self::Account(AccountError::AwaitsApproval(host.id)));
         }
         match host.state {
             HostState::Active => {
@@ -317,10 +332,10 @@ pub enum LinkError {
     /// The link is too old.
     #[error("this link has expired; create a new one on your page of the project's website")]
     Expired,
-    /// A host of the account is, or was until it was erased, suspended or revoked.
+    /// A host of the account is, or was until it was erased, suspended.
     #[error(
-        "no computer can be added or merged while one in the account is suspended or revoked; \
-         ask the grid's operator"
+        "no computer can be added or merged while one in the account is suspended; ask the \
+         grid's operator"
     )]
     Blocked,
     /// The account has too many hosts.

@@ -1,5 +1,6 @@
 //! Engine settings that apply to all jobs.
 
+use crate::base::digest::Digest;
 use crate::base::time::Span;
 
 /// The policy for how many of its requested leases a host gets.
@@ -22,6 +23,8 @@ pub use LeaseSizing as Handing;
 pub struct Settings {
     /// Whether a host may join without an invite.
     pub open_enrolment: bool,
+    /// The digest of the invite that the project publishes. Accounts may spend it on more hosts.
+    pub public_invite: Option<Digest>,
     /// The number of invalid results that suspends a host, at least 1. In a job with a
     /// [confidence](crate::job::policy::Policy::confidence), the first one suspends it.
     pub invalid_max: u32,
@@ -43,6 +46,7 @@ impl Default for Settings {
     fn default() -> Self {
         Self {
             open_enrolment: false,
+            public_invite: None,
             invalid_max: 3,
             rest_base: Span::hours(24),
             rest_max: Span::hours(365 * 24),

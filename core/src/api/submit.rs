@@ -99,6 +99,7 @@ impl Submit {
         if !options.temporary.is_empty() && draft.policy.confidence.is_none() {
             workflow.temporary_until = workflow.temporary_end(units_total, options.is_read);
         }
+        let restrictions = manifest.restrictions().resolve();
         Job {
             id,
             manifest: self.digest,
@@ -121,7 +122,10 @@ impl Submit {
             ended_at: None,
             deleted_at: None,
             held_at: None,
-            suits_browsers: manifest.allows_browsers() && suits_browsers(manifest),
+            suits_browsers: manifest.allows_browsers()
+                && !restrictions.is_confidential
+                && suits_browsers(manifest),
+            restrictions,
             expiry: Expiry::default(),
             reusing: None,
             reused: 0,

@@ -1,14 +1,15 @@
 //! One module per command. In each, `load` reads from the store and `decide` computes the writes.
 
+pub(super) mod account;
 pub(super) mod adjust;
 pub(super) mod administer;
 pub(super) mod admit;
 pub(super) mod allot;
 pub(super) mod appoint;
+pub(super) mod approve;
 pub(super) mod assimilate;
 pub(super) mod cancel;
 pub(super) mod claim;
-pub(super) mod code;
 pub(super) mod copy;
 mod create;
 pub(super) mod define;
@@ -22,9 +23,9 @@ pub(super) mod expiry;
 pub(super) mod extend;
 pub(super) mod forecast;
 pub(super) mod forget;
+pub(super) mod group;
 pub(super) mod index;
 pub(super) mod invite;
-pub(super) mod merge;
 pub(super) mod pardon;
 pub(super) mod pause;
 pub(super) mod recover;

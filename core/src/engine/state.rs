@@ -6,6 +6,7 @@ pub(super) mod check;
 pub(super) mod context;
 pub(super) mod effects;
 pub(super) mod grant;
+pub(super) mod log;
 pub(super) mod outcome;
 pub(super) mod owner;
 pub(super) mod rows;

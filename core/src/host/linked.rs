@@ -14,7 +14,7 @@ pub struct LinkedAccount {
     pub volunteers: Vec<VolunteerId>,
     /// The account's hosts that are banned permanently. While there is one, no host gets work.
     pub banned: Vec<HostId>,
-    /// No host can be linked before this time, because a suspended or revoked one was erased.
+    /// No host can be linked before this time, because a suspended one was erased.
     pub locked_until: Timestamp,
 }
 

@@ -3,6 +3,7 @@
 use crate::base::digest::Digest;
 use crate::base::id::VolunteerId;
 use crate::base::time::{Span, Timestamp};
+use crate::host::membership::FirstCode;
 
 /// How long a link for adding a computer is valid.
 pub const LINK_LIFETIME: Span = Span::minutes(30);
@@ -12,7 +13,7 @@ pub const LINK_LIFETIME: Span = Span::minutes(30);
 pub struct Volunteer {
     /// The id.
     pub id: VolunteerId,
-    /// The name in the volunteer's invites; `None` if the invite had no name.
+    /// The name in the volunteer's invites, if they had one. The operator then manages the account.
     pub name: Option<String>,
     /// When their first host enrolled.
     pub joined_at: Timestamp,
@@ -22,6 +23,8 @@ pub struct Volunteer {
     pub link: Option<(Digest, Timestamp)>,
     /// The digest of the recovery code, which works until it is revoked.
     pub recovery: Option<Digest>,
+    /// Set if the recovery code was created without an earlier one, beside other computers.
+    pub first_code: Option<FirstCode>,
 }
 
 /// A kind of secret that adds a host to a volunteer's account.
@@ -37,7 +40,15 @@ impl Volunteer {
     /// Creates a volunteer without codes.
     #[must_use]
     pub fn new(id: VolunteerId, name: Option<String>, joined_at: Timestamp) -> Self {
-        Self { id, name, joined_at, merged_into: None, link: None, recovery: None }
+        Self {
+            id,
+            name,
+            joined_at,
+            merged_into: None,
+            link: None,
+            recovery: None,
+            first_code: None,
+        }
     }
 
     /// Whether `code` is one of the volunteer's, even if it has expired.

@@ -45,6 +45,7 @@ use crate::base::limits::{COMPILE_BYTES_PER_BYTE, MEMORY_BYTES_MAX};
 use crate::job::file_axis::FileAxis;
 use crate::job::private::{InputKey, JobSecret};
 use crate::job::requirement::Requirement;
+use crate::job::restrictions::RestrictionKeys;
 use crate::job::shape::Shape;
 
 /// A validated job description, from which every unit can be derived.
@@ -59,6 +60,7 @@ pub struct Manifest {
     stop: Stop,
     role: Role,
     allows_browsers: bool,
+    pub(crate) restrictions: RestrictionKeys,
 }
 
 /// How a manifest relates to an axis whose values an earlier stage writes.
@@ -97,6 +99,7 @@ impl Manifest {
             stop: Stop::default(),
             role: Role::Plain,
             allows_browsers: true,
+            restrictions: RestrictionKeys::default(),
         })
     }
 

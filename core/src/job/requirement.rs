@@ -54,6 +54,8 @@ pub struct Capabilities {
     pub version: String,
     /// Whether the worker applies limits that come with a lease. Workers up to 0.2 do not.
     pub applies_raised_limits: bool,
+    /// Whether the worker keeps confidential jobs from its peers. Workers up to 0.3 do not.
+    pub supports_confidential: bool,
 }
 
 /// Why a host cannot run a unit.
@@ -86,6 +88,12 @@ pub enum Misfit {
          inputs, has very large files, sets `browsers = false` or needs trusted hosts"
     )]
     Browser,
+    /// The job is limited to a group, and the host is not in it.
+    #[error("it is limited to a group of hosts that this host is not in")]
+    Group,
+    /// The job is confidential, and the worker would share its files.
+    #[error("it is confidential, which browser tabs and workers before 0.4 do not support")]
+    Confidential,
 }
 
 impl Capabilities {
@@ -99,7 +107,16 @@ impl Capabilities {
     /// work.
     pub(crate) fn forgotten(isa: String, version: String) -> Self {
         let (profiles, os) = (BTreeSet::new(), String::new());
-        Self { slots: 0, memory_bytes: 0, profiles, isa, os, version, applies_raised_limits: false }
+        Self {
+            slots: 0,
+            memory_bytes: 0,
+            profiles,
+            isa,
+            os,
+            version,
+            applies_raised_limits: false,
+            supports_confidential: false,
+        }
     }
 }
 

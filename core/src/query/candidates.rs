@@ -8,6 +8,7 @@ use crate::base::plural::counted;
 use crate::host::Host;
 use crate::internal::HostList;
 use crate::job::Job;
+use crate::job::requirement::Misfit;
 use crate::store::{Store, StoreError};
 use crate::unit::WorkUnit;
 use crate::unit::eligibility::Eligibility;
@@ -22,12 +23,15 @@ pub(super) struct Candidates {
     /// Whether all eligible hosts are known to be disconnected.
     are_absent: bool,
     unfit: usize,
+    /// Hosts that are not in the job's group.
+    outside: usize,
     /// Hosts whose volunteer already has a replica of the unit.
     same_volunteer: usize,
     /// Hosts of other volunteers, in the address block of a host that has a replica of the unit.
     same_block: usize,
     suspended: usize,
     revoked: usize,
+    unadmitted: usize,
     erased: usize,
 }
 
@@ -80,7 +84,9 @@ impl Candidates {
         let group = match host.fits(job).and_then(|()| raised.fits(&host.capabilities)) {
             _ if host.is_forgotten() => &mut self.erased,
             _ if host.is_suspended() => &mut self.suspended,
+            _ if host.is_removed() || host.awaits_approval() => &mut self.unadmitted,
             _ if !host.is_active() => &mut self.revoked,
+            Err(Misfit::Group) => &mut self.outside,
             Err(_) => &mut self.unfit,
             Ok(()) if is_same_block => &mut self.same_block,
             Ok(()) if is_barred => &mut self.same_volunteer,
@@ -104,6 +110,7 @@ impl fmt::Display for Candidates {
             return write!(f, "{prefix}{hosts}, but none {status}");
         }
         let groups = [
+            (self.outside, "outside the job's group"),
             (self.unfit, "cannot run it"),
             (self.same_volunteer, "owned by a volunteer who already got this unit"),
             (
@@ -112,6 +119,7 @@ impl fmt::Display for Candidates {
             ),
             (self.suspended, "suspended"),
             (self.revoked, "revoked by the operator"),
+            (self.unadmitted, "removed or awaiting approval"),
             (self.erased, "erased"),
         ];
         let groups = groups.iter().filter(|(count, _)| *count > 0);

@@ -94,6 +94,7 @@ impl Preview {
             }
             if submit.options.reuse != ReuseMode::Fresh {
                 let same = store.job_of(&submit.submitter, &submit.digest)?;
+                let same = same.filter(|same| same.restrictions == job.restrictions);
                 (job.reuse.from, preview.existing) =
                     (Some(JobId(0)), same.as_ref().map(|it| it.id));
                 existing.extend(same.map(|job| (job.manifest, job)));

@@ -138,6 +138,9 @@ impl Finder {
             (None, None) => copy.valid_votes().count() >= job.policy.quorum.into(),
             _ => is_as_strict(&source.policy, &job.policy),
         };
+        if !job.restrictions.may_reuse(&source.restrictions) {
+            return Err(Miss::NoResult);
+        }
         if !is_verified || !job.suits_browsers && copy.hosts().any(|host| self.hosts[&host].1) {
             return Err(Miss::Assurance);
         }

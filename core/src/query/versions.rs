@@ -44,6 +44,7 @@ impl Versions {
             let mut read = stages.iter().zip(&existing).filter(|it| sources.contains(&it.0.digest));
             let is_same = |job: &Job| {
                 submit.options.reuse != ReuseMode::Fresh
+                    && job.restrictions == submit.manifest.restrictions().resolve()
                     && read.all(|(_, id)| id.is_some_and(|id| job.workflow.sources.contains(&id)))
             };
             let id = job.filter(is_same).map(|job| job.id);

@@ -313,6 +313,9 @@ fn explain_host(store: &dyn Store, host: &Host, now: Timestamp) -> Result<String
     if let Some(Decided { reason, .. }) = host.revoked.as_deref() {
         return Ok(format!("host {id} gets no work: the operator revoked it ({reason})"));
     }
+    if let Some(refusal @ Refusal::Account(_)) = Refusal::of_host(host, now) {
+        return Ok(refusal.to_string());
+    }
     if host.is_suspended() {
         let invalid = counters.invalid;
         return Ok(format!(
@@ -351,6 +354,10 @@ fn idle_reason(store: &dyn Store, host: &Host, now: Timestamp) -> Result<Option<
     for job in &jobs {
         match host.fits(job) {
             _ if job.is_paused() => {}
+            // Any member may ask about a host.
+            Err(_) if job.restrictions.is_confidential && idle == Idle::NoJobs => {
+                idle = Idle::NothingLeft;
+            }
             Err(misfit) if idle == Idle::NoJobs => idle = Idle::NothingFits(misfit),
             Err(_) => {}
             Ok(()) if host.paused_until(job.id, now).is_some() => idle = Idle::Backoff,

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use crate::base::group::HostGroup;
 use crate::base::id::{HostId, JobId};
 use crate::base::plural::counted;
 use crate::base::size::Size;
@@ -124,6 +125,32 @@ pub enum Wait {
     /// Results are being looked up for its units.
     #[error("the job is copying the results of identical units from earlier jobs")]
     Copying,
+    /// The job's group has fewer volunteers than must agree.
+    #[error("{}", small_group(group, *hosts, *needed, *joined))]
+    Group {
+        /// The job's group.
+        group: HostGroup,
+        /// The number of its active hosts.
+        hosts: usize,
+        /// The number of volunteers that must agree.
+        needed: usize,
+        /// The number of independent volunteers in it that can run the job.
+        joined: usize,
+    },
+}
+
+fn small_group(group: &HostGroup, hosts: usize, needed: usize, joined: usize) -> String {
+    if hosts == 0 {
+        return format!(
+            "waiting for a host: the group `{group}` has none; check `hosts` in the job file, or \
+             ask the grid's operator to add hosts to that group"
+        );
+    }
+    format!(
+        "waiting for more volunteers in the group `{group}`: {needed} must agree on each result, \
+         but only {joined} can run the job (the hosts of one volunteer have one vote); lower the \
+         quorum, or ask the grid's operator to add hosts to that group"
+    )
 }
 
 impl From<Wait> for Forecast {
@@ -162,6 +189,7 @@ impl Wait {
             Self::NoHost
             | Self::Misfit(_)
             | Self::Volunteers { .. }
+            | Self::Group { .. }
             | Self::Newcomer { .. }
             | Self::SharedNetwork { .. } => true,
             Self::Held(_)

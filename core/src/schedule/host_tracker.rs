@@ -7,12 +7,14 @@
 //! (`engine/work/balance.rs`).
 
 mod absent;
+mod groups;
 mod tracked_host;
 mod wakeups;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use self::absent::Absent;
+use self::groups::Groups;
 #[doc(hidden)]
 pub use self::tracked_host::PREFETCH as STOCK;
 pub use self::tracked_host::{Capacity, PREFETCH, PendingReplica, Presence};
@@ -22,6 +24,7 @@ use crate::base::id::{HostId, JobId, ReplicaId};
 use crate::base::time::{Span, Timestamp};
 use crate::host::Host;
 use crate::host::availability::AvailabilityForecast;
+use crate::job::Job;
 
 /// Maximum number of idle hosts that one scan considers.
 const IDLE_HOSTS_MAX: usize = 256;
@@ -51,6 +54,7 @@ pub struct HostTracker {
     window_from: Option<HostId>,
     leases: LeaseCounts,
     absent: Absent,
+    groups: Groups,
     /// The total slots of all connected hosts.
     slots: u32,
     last_scan_at: Option<Timestamp>,
@@ -107,6 +111,7 @@ impl HostTracker {
 
     /// Updates a host's tracked leases from its row. Returns whether it is now due for a refill.
     pub fn sync_leases(&mut self, host: &Host, now: Timestamp) -> bool {
+        self.groups.sync(host);
         let member = self.members.get(&host.id);
         let is_tracked = member.is_some() || !host.leases.is_empty();
         if !member.is_some_and(|member| member.is_connected) {
@@ -181,6 +186,24 @@ impl HostTracker {
     /// The hosts that are expected to be available: first the connected ones, then the absent ones.
     pub(crate) fn roster(&self) -> impl Iterator<Item = HostId> {
         self.connected().chain(self.absent())
+    }
+
+    /// The [`roster`](Self::roster), or all hosts of the job's group with the connected ones first.
+    pub(crate) fn roster_for<'a>(&'a self, job: &'a Job) -> Box<dyn Iterator<Item = HostId> + 'a> {
+        let Some(group) = &job.restrictions.group else { return Box::new(self.roster()) };
+        let is_connected = |id: &HostId| self.members.get(id).is_some_and(|it| it.is_connected);
+        let members = self.groups.members(group);
+        Box::new(
+            members.clone().filter(is_connected).chain(members.filter(move |id| !is_connected(id))),
+        )
+    }
+
+    /// The [`working`](Self::working) hosts, within the job's group if it has one.
+    pub(crate) fn working_for<'a>(&'a self, job: &'a Job) -> Box<dyn Iterator<Item = HostId> + 'a> {
+        match &job.restrictions.group {
+            Some(group) => Box::new(self.groups.members(group).filter(|id| self.is_working(*id))),
+            None => Box::new(self.working()),
+        }
     }
 
     /// Whether any host holds a lease of the job.

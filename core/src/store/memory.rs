@@ -132,6 +132,8 @@ impl MemoryStore {
             RecordVote { host, unit } => {
                 self.votes.insert((host, unit));
             }
+            // The engine never reads these, so only the coordinator's stores keep them.
+            Write::SetBlobAccess(..) | Write::AddRecipient { .. } => {}
             AppendAuditLog(entry) => {
                 self.audit_log.insert(entry.number, entry);
             }

@@ -107,6 +107,7 @@ impl Host {
     /// # Errors
     /// The first requirement that the host does not meet.
     pub fn fits(&self, job: &Job) -> Result<(), Misfit> {
+        self.may_receive(job)?;
         let is_anonymous = self.block == Some(browser::ANONYMOUS);
         if self.capabilities.is_browser() && !job.admits_browser(is_anonymous) {
             return Err(Misfit::Browser);

@@ -25,7 +25,7 @@ fn revoke_host(host: HostId, reason: &str) -> Command {
     Command::Revoke(Revoke::Host { host, reason: reason.to_owned() })
 }
 
-fn audit_log(grid: &Grid) -> Vec<AuditLogEntry> {
+pub(crate) fn audit_log(grid: &Grid) -> Vec<AuditLogEntry> {
     match grid.query(&AuditLogQuery { before: None, limit: 9 }) {
         AuditLogAnswer(audit_log) => audit_log,
         other => panic!("{other:?}"),

@@ -150,7 +150,7 @@ impl Grid {
         self.keys += 1;
         let token = Digest::of(format!("secret {}", self.keys).as_bytes());
         let expires_at = self.now.plus(Span::hours(1));
-        let invite = Invite { token, role, uses_left, expires_at };
+        let invite = Invite { group: None, token, role, uses_left, expires_at };
         assert_eq!(self.send(Command::Invite(invite)), Reply::Invited);
         token
     }
@@ -399,6 +399,7 @@ pub(crate) fn unmetered_settings() -> Settings {
 
 pub(crate) fn capabilities() -> Capabilities {
     Capabilities {
+        supports_confidential: true,
         slots: 4,
         memory_bytes: 1 << 30,
         profiles: BTreeSet::from([1]),

@@ -8,12 +8,13 @@ use manyhands_core::job::policy::Policy;
 use manyhands_core::job::{Counts, JobState};
 use manyhands_core::unit::UnitState;
 
-use crate::scenarios::grid::{Grid, quorum_of, success};
+use crate::scenarios::grid::{Grid, SCIENTIST, quorum_of, success};
 
 /// Two volunteers compute a unit, agree, and the job ends with its output.
 #[test]
 fn unit_goes_from_submission_to_its_output() {
     let mut grid = Grid::new();
+    assert_eq!(grid.take_effects(), [Effect::AccessChanged { key: SCIENTIST }]);
     let job = grid.job(1, quorum_of(2));
     let work = Effect::WorkReady { job, count: 2 };
     assert_eq!(grid.take_effects(), [Effect::JobChanged { job }, work]);

@@ -9,6 +9,7 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::time::Span;
 use manyhands_core::host::volunteer::{CodeKind, LINK_LIFETIME};
+use manyhands_core::internal::{AccountAction, ChangeAccount};
 use manyhands_core::query::Subject;
 
 use crate::scenarios::grid::{Grid, confidence_policy, quorum_of, unmetered_settings};
@@ -19,13 +20,13 @@ fn set_code(grid: &mut Grid, host: HostId, kind: CodeKind, code: Option<Digest>)
     grid.send(Command::SetCode(SetCode { by, kind, code, invite: None }))
 }
 
-fn new_code(grid: &mut Grid, host: HostId, kind: CodeKind) -> Digest {
+pub(crate) fn new_code(grid: &mut Grid, host: HostId, kind: CodeKind) -> Digest {
     let code = Digest::of(format!("{host} {kind:?} {:?}", grid.now).as_bytes());
     assert_eq!(set_code(grid, host, kind, Some(code)), Reply::ACK);
     code
 }
 
-fn join(grid: &mut Grid, code: Digest) -> Result<HostId, Refusal> {
+pub(crate) fn join(grid: &mut Grid, code: Digest) -> Result<HostId, Refusal> {
     let enrol = grid.enrolment(Some(code));
     match grid.send(Command::Enrol(enrol)) {
         Reply::Enrolled { host, .. } => Ok(host),
@@ -64,7 +65,9 @@ fn recovery_code_is_rate_limited_and_revocable() {
     assert_eq!((added, join(&mut grid, code)), (29, Err(Refusal::Link(LinkError::TooFast))));
     grid.wait(Span::hours(1));
     join(&mut grid, code).unwrap();
-    assert_eq!(set_code(&mut grid, first, CodeKind::Recovery, None), Reply::ACK);
+    let action = AccountAction::SetCode { kind: CodeKind::Recovery, code: None, invite: None };
+    let revoke = ChangeAccount { by: None, recovery: Some(code), action };
+    assert_eq!(grid.send(Command::ChangeAccount(revoke)), Reply::ACK);
     join(&mut grid, code).unwrap_err();
 }
 

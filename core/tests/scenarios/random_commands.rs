@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use manyhands_core::api::command::{
-    Cancel, Command, Forget, Merge, Outcome, Renew, Renewal, ReplicaReport, Report, SetCode,
+    Cancel, Command, Forget, Outcome, Renew, Renewal, ReplicaReport, Report, SetCode,
 };
 use manyhands_core::api::reply::{Leased, Reply};
 use manyhands_core::api::settings::Settings;
@@ -14,9 +14,10 @@ use manyhands_core::base::id::{HostId, JobId, ReplicaId};
 use manyhands_core::base::time::Span;
 use manyhands_core::host::lease::Replay;
 use manyhands_core::host::volunteer::CodeKind;
-use manyhands_core::internal::{ConnectCommand, DisconnectCommand};
+use manyhands_core::internal::{AccountAction, ChangeAccount, ConnectCommand, DisconnectCommand};
 use manyhands_core::job::policy::Policy;
 use manyhands_core::schedule::host_tracker::Presence;
+use manyhands_core::store::Store as _;
 use manyhands_core::trust::{Confidence, Plan};
 use manyhands_core::unit::replica::{CheckpointRef, Usage};
 use proptest::prelude::*;
@@ -218,6 +219,7 @@ impl World {
         let Some((from, into)) = pick(&self.hosts, from).zip(pick(&self.hosts, into)) else {
             return;
         };
+        let owner = self.grid.store.volunteer(self.grid.host_row(from).owner()).unwrap();
         let [from, by] = [from, into].map(|host| self.grid.host_row(host).key);
         let kind = CodeKind::Recovery;
         let code = Digest(by.0);
@@ -226,7 +228,8 @@ impl World {
         if let Reply::Enrolled { host, .. } = self.grid.send(Command::Enrol(enrol)) {
             self.hosts.push(host);
         }
-        self.grid.send(Command::Merge(Merge { by: from, code }));
+        let (recovery, action) = (owner.unwrap().recovery, AccountAction::Merge(code));
+        self.grid.send(Command::ChangeAccount(ChangeAccount { by: Some(from), recovery, action }));
     }
 
     /// Moves a host to a public address block or to the operator's network.

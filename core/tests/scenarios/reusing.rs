@@ -24,7 +24,12 @@ use crate::scenarios::grid::{
 use crate::scenarios::reopening::{canonical_output, catch, compute_all, credit};
 
 /// Builds a command that extends a sweep over `1..=n` to `start..=end`.
-fn extension(grid: &Grid, source: JobId, start: i64, end: i64) -> (Box<Extend>, ReuseMap) {
+pub(crate) fn extension(
+    grid: &Grid,
+    source: JobId,
+    start: i64,
+    end: i64,
+) -> (Box<Extend>, ReuseMap) {
     let row = grid.job_row(source);
     let old = draft("sweep", row.units_total.into(), row.policy);
     let mut new: Draft = old.clone();

@@ -33,7 +33,7 @@ fn class(text: &str) -> Class {
 }
 
 /// Claims `units`, committing to the result `text` for each.
-fn claim(grid: &mut Grid, host: HostId, job: JobId, units: &[u32], text: &str) -> Reply {
+pub(crate) fn claim(grid: &mut Grid, host: HostId, job: JobId, units: &[u32], text: &str) -> Reply {
     let manifest = grid.job_row(job).manifest;
     let key = grid.host_row(host).key;
     let seal = |unit| Commitment::new(manifest, unit, key, class(text), &SALT).result_hash();

@@ -152,7 +152,9 @@ fn renamed_variants(internal: &[Source]) -> Vec<Variant> {
                 implemented = name;
                 continue;
             }
-            [.., "const", new, "Self", "Self", old] => (implemented, old, new),
+            [.., "const", new, "Self", "Self", old] if line.contains("= Self::") => {
+                (implemented, old, new)
+            }
             ["pub", .., of, old, "as", new] if of.starts_with(char::is_uppercase) => (of, old, new),
             _ => continue,
         };

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 
+use manyhands_core::internal::HostGroup;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_core::trust::statement::Path;
 use prost::encoding::{decode_varint, encode_varint};
@@ -204,10 +205,22 @@ impl Wire for Manifest {
     fn put(&self, out: &mut Vec<u8>) {
         write_slice(&encode_manifest(self).map(|(bytes, _)| bytes).unwrap_or_default(), out);
         self.allows_browsers().put(out);
+        self.restrictions().put(out);
     }
 
     fn take(input: &mut Input<'_>) -> Result<Self, Malformed> {
-        Ok(decode_manifest(input.slice()?).or(Err(Malformed))?.with_browsers(Wire::take(input)?))
+        let manifest = decode_manifest(input.slice()?).or(Err(Malformed))?;
+        Ok(manifest.with_browsers(Wire::take(input)?).with_restrictions(Wire::take(input)?))
+    }
+}
+
+impl Wire for HostGroup {
+    fn put(&self, out: &mut Vec<u8>) {
+        write_slice(self.as_str().as_bytes(), out);
+    }
+
+    fn take(input: &mut Input<'_>) -> Result<Self, Malformed> {
+        String::take(input)?.parse().or(Err(Malformed))
     }
 }
 

@@ -25,6 +25,10 @@ use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::host::lease::Replay;
 use manyhands_core::host::volunteer::CodeKind;
+use manyhands_core::internal::{
+    AccountAction, AccountError, BlobAccess, ChangeAccount, HostChoice, ReaderChange,
+    RestrictionError, RestrictionKeys, SetGroup,
+};
 use manyhands_core::job::ReuseCursor;
 use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_core::job::requirement::{Capabilities, Kind, Misfit};
@@ -133,7 +137,7 @@ layouts! {
         Claimed { leased, taken }
         LeaseGrant { replica, deadline_at, hard_deadline_at, resume_from, replay, raised, inputs,
             expected_cpu }
-        Invite { token, role, uses_left, expires_at }
+        Invite { token, role, group, uses_left, expires_at }
         Quota { share, jobs_max, units_max, stored_bytes_max }
         UnitId { job, index }
         ReplicaId { unit, number }
@@ -141,12 +145,17 @@ layouts! {
         Replay { until_step, keep_state }
         ReuseCursor { source, next }
         RaisedLimits { memory_bytes, cpu_ms }
-        Capabilities { slots, memory_bytes, profiles, isa, os, version, applies_raised_limits }
+        Capabilities { slots, memory_bytes, profiles, isa, os, version, applies_raised_limits,
+            supports_confidential }
         CopyResults { job, from, until, pairs }
         DefineWorkflow { by, stages, name }
         Forecast { left, range, waits }
         SetCode { by, kind, code, invite }
         Merge { by, code }
+        ChangeAccount { by, recovery, action }
+        SetGroup { host, group }
+        BlobAccess { blobs, change }
+        RestrictionKeys { hosts, confidential }
         Presence { host, slots, gives_back }
         Proof { signature, path }
         Usage { cpu_ms, wall_ms, memory_bytes_peak, work, steps, ignored_seed, had_enough_memory }
@@ -159,8 +168,12 @@ layouts! {
             Discard(a), Adjust(a), Come(a), Go(a), Foresee(a), Request(a), Claim(a), Renew(a),
             Report(a), Expire, Assimilate(a), Cancel(a), Retry(a), Delete(a), MarkExpiry(a, b),
             Repair(a), Pardon(a), Forget(a), Allot(a), Appoint(a), Revoke(a), Pause(a), Roster,
-            Administer(a), IndexResults(a), Expand(a), SetCode(a), Merge(a),
+            Administer(a), IndexResults(a), Expand(a), SetCode(a), Merge(a), ChangeAccount(a),
+            CompleteMerge(a), Approve(a), SetGroup(a), SetBlobAccess(a),
         }
+        AccountAction { SetCode { kind, code, invite }, Merge(a), Remove(a), Undo(a), }
+        ReaderChange { Add(a), DropBefore(a), }
+        HostChoice { Any, Group(a), }
         ReuseMode { Job, Units, Fresh, }
         Expansion { Job(a), Empty, Failed(a), }
         ExpiryMark { Fetched(a), Announced(a), }
@@ -203,7 +216,16 @@ layouts! {
             OutputTwice { replica, name }, NoCheckpoints { replica, kind }, InviteNeeded,
             UnknownInvite, InviteExpired, InviteUsedUp, InviteForOther(a), NotAdmitted(a),
             NotSubmitter(a), TooFewVolunteers { needed, present, volunteers }, UnknownScientist(a),
-            Reached(a), TooManyJobs { max }, Link(a), AccountBanned { host, banned },
+            Reached(a), TooManyJobs { max }, Link(a), AccountBanned { host, banned }, Account(a),
+            Restriction(a),
+        }
+        AccountError {
+            Managed, NeedsRecoveryCode, NeedsOtherRecoveryCode, ForeignHost(a), NothingToUndo(a),
+            AwaitsApproval(a), NeedsNoApproval(a), Removed { host, left },
+        }
+        RestrictionError {
+            SourceInGroup { job, group }, SourceConfidential(a), Reuse(a), MixedStages,
+            SmallGroup { group, needed, present },
         }
         LinkError { UnknownCode, Expired, Blocked, Full, TooFast, SameAccount, InDispute, }
         CodeKind { Link, Recovery, }
@@ -217,12 +239,14 @@ layouts! {
         Kind { Command, Step, }
         Misfit {
             Memory { needed_bytes, offered_bytes }, Profile { needed }, RaisedLimits, Browser,
+            Group, Confidential,
         }
         Wait {
             Held(a), Reusing(a), Source(a), Paused, NoHost, Misfit(a),
             Volunteers { needed, joined }, SharedNetwork { volunteers, parties },
             HostErrors { failing, host, message }, Newcomer { joined }, Units { begun, max },
             Stored { held, max }, Away { able, resting, away }, Copying,
+            Group { group, hosts, needed, joined },
         }
         OutputError { Name(a), Inline { bytes }, Digest, }
         FromLeader { Reply(a), Failed, Effects(a), Came(a), Went(a), Paused(a), Revoked, }

@@ -27,6 +27,7 @@ impl From<Capabilities> for v1::Capabilities {
             isa: capabilities.isa,
             os: capabilities.os,
             applies_raised_limits: capabilities.applies_raised_limits,
+            supports_confidential: capabilities.supports_confidential,
         }
     }
 }
@@ -48,6 +49,7 @@ impl TryFrom<v1::Capabilities> for Capabilities {
             os: bounded("os", NAME_BYTES_MAX, wire.os)?,
             version: bounded("engine", NAME_BYTES_MAX, wire.engine)?,
             applies_raised_limits: wire.applies_raised_limits,
+            supports_confidential: wire.supports_confidential,
         })
     }
 }
@@ -94,6 +96,9 @@ impl From<Host> for v1::Host {
             id: host.id.0,
             nickname: host.shown_name().to_owned(),
             volunteer: host.owner().0,
+            group: host.group().map(ToString::to_string).unwrap_or_default(),
+            awaits_approval: host.awaits_approval(),
+            removed_until_ms: host.pending().filter(|_| host.is_removed()).map(|it| it.due_at.0),
             capabilities: Some(Arc::unwrap_or_clone(host.capabilities).into()),
             connected: false,
             suspended,

@@ -73,6 +73,8 @@ impl From<Job> for v1::Job {
             left_min_ms: None,
             left_max_ms: None,
             is_header: job.is_header(),
+            group: job.restrictions.group.as_ref().map(ToString::to_string).unwrap_or_default(),
+            confidential: job.restrictions.is_confidential,
             is_updating: job.is_updating(),
             is_deferred: job.workflow.deferral.is_some(),
             seed_dependent: if is_unseeded { seed_dependent.into() } else { 0 },

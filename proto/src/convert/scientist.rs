@@ -91,6 +91,7 @@ impl From<Invite> for v1::Invited {
             id: Bytes::copy_from_slice(invite.token.as_bytes()),
             role: role.into(),
             volunteer,
+            group: invite.group.map(|group| group.to_string()).unwrap_or_default(),
             uses_left: invite.uses_left,
             expires_at_ms: invite.expires_at.0,
         }

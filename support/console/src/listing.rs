@@ -41,6 +41,10 @@ pub struct JobRow {
     pub deadline_ms: Option<u64>,
     /// Done units whose results were copied from another job.
     pub reused: u64,
+    /// The group whose hosts alone may compute it, if any.
+    pub group: Option<String>,
+    /// Whether it is hidden from other members.
+    pub confidential: bool,
     /// For a workflow with its own number: the jobs of its stages, whose totals it has.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub stages: Vec<u64>,
@@ -93,6 +97,12 @@ pub struct HostRow {
     pub forgotten_at_ms: Option<u64>,
     /// The operator's reason for revoking the host, if it is revoked.
     pub revoked_for: Option<String>,
+    /// The host's group, if it has one.
+    pub group: Option<String>,
+    /// Whether it gets no work until the operator approves it.
+    pub awaits_approval: bool,
+    /// When it will be erased, if its owner has removed it.
+    pub removed_until_ms: Option<u64>,
     /// The host's latest error; null if it has recovered.
     pub last_error: Option<String>,
     /// When the host's backoff after that error ends.
@@ -164,6 +174,8 @@ impl From<v1::Job> for JobRow {
             priority: job.priority,
             deadline_ms: job.deadline_ms,
             reused: job.reused,
+            group: Some(job.group.clone()).filter(|name| !name.is_empty()),
+            confidential: job.confidential,
             stages: job.stages.iter().filter(|_| job.is_header).map(|stage| stage.id).collect(),
         }
     }
@@ -199,6 +211,9 @@ impl From<v1::Host> for HostRow {
             nickname: host.nickname,
             volunteer: host.volunteer,
             volunteer_name: Some(host.volunteer_name).filter(|name| !name.is_empty()),
+            group: Some(host.group).filter(|name| !name.is_empty()),
+            awaits_approval: host.awaits_approval,
+            removed_until_ms: host.removed_until_ms,
             connected: host.connected,
             suspended: host.suspended,
             suspended_until_ms: host.suspended_until_ms,
@@ -236,6 +251,8 @@ pub struct InviteRow {
     /// The volunteer who owns the hosts that join with this invite; null if each host counts as a
     /// separate volunteer.
     pub volunteer: Option<String>,
+    /// The group that its hosts join, if any.
+    pub group: Option<String>,
     pub uses_left: u32,
     /// Null if the invite never expires.
     pub expires_at_ms: Option<u64>,
@@ -247,6 +264,7 @@ impl From<v1::Invited> for InviteRow {
             id: hex(&invite.id),
             role: role(invite.role()),
             volunteer: Some(invite.volunteer).filter(|name| !name.is_empty()),
+            group: Some(invite.group).filter(|name| !name.is_empty()),
             uses_left: invite.uses_left,
             expires_at_ms: Some(invite.expires_at_ms).filter(|at| *at < u64::MAX),
         }

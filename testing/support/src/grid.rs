@@ -416,6 +416,10 @@ pub fn files(dir: &Path) -> BTreeMap<String, Vec<u8>> {
                 folders.push(path);
                 continue;
             }
+            // A worker's folder has a socket.
+            if !path.is_file() {
+                continue;
+            }
             let name = path.strip_prefix(dir).expect("below").to_string_lossy().into_owned();
             contents.insert(name, fs::read(&path).expect("a file"));
         }

@@ -44,6 +44,14 @@ impl Address {
         self.request("POST", &format!("/{}/{name}", self.token), "", body)
     }
 
+    /// Signs in to a grid's website with a link, and returns the session's header line.
+    pub fn sign_in(&self, link: &str) -> String {
+        let path = &link[link.find("/login").expect("a link to sign in")..];
+        let head = self.request("POST", path.trim(), "Sec-Fetch-Site: same-origin\r\n", "").head;
+        let cookie = head.split("set-cookie: ").nth(1).and_then(|rest| rest.split(';').next());
+        format!("Cookie: {}\r\n", cookie.expect("a session"))
+    }
+
     /// Sends a request. Each line of `headers` ends with `\r\n`; a `Host` replaces the default.
     pub fn request(&self, method: &str, path: &str, headers: &str, body: &str) -> Response {
         let mut stream = TcpStream::connect(&self.authority).expect("the page listens");

@@ -12,6 +12,8 @@ pub mod clock;
 pub mod governed;
 #[cfg(unix)]
 pub mod grid;
+#[cfg(feature = "grpc")]
+pub mod grpc;
 #[cfg(unix)]
 pub mod http;
 #[cfg(unix)]

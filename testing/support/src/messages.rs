@@ -2,15 +2,17 @@
 
 use bytes::Bytes;
 use manyhands_core::base::digest::Digest;
+use manyhands_core::job::manifest::profile;
 use manyhands_proto::v1::{self, report};
 
 use crate::job::digest_bytes;
 
 pub fn capabilities() -> v1::Capabilities {
     v1::Capabilities {
+        supports_confidential: true,
         slots: 2,
         memory_bytes: 1 << 30,
-        profiles: vec![1],
+        profiles: vec![1, profile::DEPENDENT],
         engine: "test 1".to_owned(),
         isa: "x86_64".to_owned(),
         os: "linux".to_owned(),

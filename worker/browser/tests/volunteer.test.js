@@ -154,6 +154,7 @@ test("a volunteer goes from a tab to two computers, loses all, and recovers", as
 
   await signInWith(grid, phone, "new");
   await phone.goto(`${grid.site}/me/account`);
+  await phone.type("[name=recovery]", code);
   await follow(phone, "button[value=revoke-recovery]");
   await fresh.goto(`${grid.site}/me`);
   assert.doesNotMatch(await text(fresh, "h1"), /Ada/, "the code's session has ended");
@@ -203,9 +204,20 @@ test("two accounts merge, and the statistics have only what is public", async (t
   assert.deepEqual(await table("user", "teamid"), await table("team", "id"));
   assert.deepEqual(await table("host", "userid"), await table("user", "id"));
 
-  await laptop.click(".computers summary");
-  await laptop.click("[name=sure]");
-  await follow(laptop, "button[value=remove]");
+  const removeDesktop = async (page) => {
+    await page.click(".computers summary");
+    await page.click("[name=sure]");
+    await follow(page, "button[value=remove]");
+  };
+  await removeDesktop(laptop);
+  assert.match(await text(laptop, ".computers > li"), /Removed/);
+  await checkAppearance(laptop, "removed");
+  await signInWith(grid, desktop, "desktop");
+  await follow(desktop, "button[value=undo]");
+  assert.doesNotMatch(await text(desktop, ".computers > li"), /Removed/);
+  // Only a computer that removes itself is erased at once.
+  await removeDesktop(desktop);
+  await laptop.reload();
   assert.equal((await laptop.$$(".computers > li")).length, 1);
   assert.deepEqual(await json(grid, "/stats/host.json"), []);
 });

@@ -30,6 +30,7 @@ pub(super) struct Job {
     /// The manifest's digest.
     pub(super) digest: Digest,
     pub(super) manifest: Manifest,
+    pub(super) is_confidential: bool,
     pub(super) program: Program,
     /// The blobs that every unit reads.
     pub(super) common: BTreeMap<Digest, Arc<Pin>>,
@@ -55,7 +56,7 @@ pub(super) async fn load(
     let pins = blobs.obtain_all(sizes.clone()).await?;
     let common: BTreeMap<_, _> = sizes.into_iter().map(|(digest, _)| digest).zip(pins).collect();
     let program = Program::load(blobs, toolchain, &manifest, &common).await?;
-    Ok(Job { digest, manifest, program, common })
+    Ok(Job { digest, manifest, is_confidential: description.is_confidential, program, common })
 }
 
 /// Repeats the coordinator's check of the job's requirements, since the coordinator is untrusted.

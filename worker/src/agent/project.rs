@@ -177,7 +177,12 @@ impl Project {
             match action {
                 Action::Persist(change) => drop(self.spool.append(change.into()).await?),
                 Action::Spawn(id, task) => {
-                    let started = self.tasks.start(id, task, &self.connection, machine);
+                    let started = self.tasks.start(
+                        (id, task),
+                        &self.connection,
+                        machine,
+                        self.protocol.jobs(),
+                    );
                     if let Some(finished) = started.await {
                         self.on_task(finished, machine);
                     }

@@ -34,7 +34,7 @@ pub(super) async fn recover(
         }
         let mut blobs = Vec::new();
         for digest in report.blobs() {
-            blobs.extend(cache.get(digest).await?.map(Arc::new));
+            blobs.extend(cache.find(digest).await?.map(Arc::new));
         }
         recovered.reports.push((report, blobs));
     }
@@ -44,7 +44,7 @@ pub(super) async fn recover(
             Err(error) => recovered.reports.push((invalid(replica, error), Vec::new())),
         }
         if let Some(checkpoint) = checkpoint.and_then(|it| CheckpointRef::try_from(it).ok())
-            && let Some(pin) = cache.get(checkpoint.digest).await?
+            && let Some(pin) = cache.find(checkpoint.digest).await?
         {
             recovered.checkpoints.push((replica, checkpoint, Arc::new(pin)));
         }

@@ -205,6 +205,7 @@ mod tests {
     #[test]
     fn submitter_is_named_or_unknown() {
         let job = |name: &str| JobDescription {
+            is_confidential: false,
             id: JobId(1),
             manifest: Digest([0; 32]),
             manifest_bytes: 0,

@@ -10,7 +10,7 @@ use manyhands_core::base::id::ReplicaId;
 use manyhands_core::internal::ReuploadTask;
 use manyhands_core::unit::replica::CheckpointRef;
 use manyhands_core::worker::protocol::{
-    Failure, FailureKind, Fetch, JobDescription, Task, TaskId, TaskOutput,
+    Failure, FailureKind, Fetch, JobCache, JobDescription, Task, TaskId, TaskOutput,
 };
 use manyhands_core::worker::self_assign::is_unnumbered;
 use manyhands_net::link::Channel;
@@ -64,20 +64,29 @@ impl TaskRunner {
     /// Starts a task. Returns its result if it needed no I/O.
     pub(super) async fn start(
         &mut self,
-        id: TaskId,
-        task: Task<Native>,
+        (id, task): (TaskId, Task<Native>),
         connection: &Connection,
         machine: &Machine,
+        jobs: &JobCache<Native>,
     ) -> Option<Finished> {
         let attached = connection.attached.as_ref();
-        let source =
-            || BlobSource { cache: self.cache.clone(), origin: attached.map(Attached::origin) };
+        let source = |is_confidential| BlobSource {
+            cache: self.cache.for_job(is_confidential),
+            origin: attached.map(Attached::origin),
+        };
         let channel = || attached.map(|attached| attached.channel.clone());
         let mut frees_slot = None;
         let execution = match task {
-            Task::LoadJob(job) => self.load_job(job, source(), machine),
+            Task::LoadJob(job) => {
+                let source = source(job.is_confidential);
+                self.load_job(job, source, machine)
+            }
             Task::FetchInputs(fetch) => fetch_inputs(fetch, source),
-            Task::StoreCheckpoint(replica, path) => self.store_checkpoint(replica, &path),
+            Task::StoreCheckpoint(replica, path) => {
+                let job = jobs.description(replica.unit.job);
+                let cache = self.cache.for_job(job.is_none_or(|job| job.is_confidential));
+                store_checkpoint(&cache, replica, &path)
+            }
             Task::StoreOutputs(replica, job, run) => {
                 frees_slot = Some(replica);
                 let options = OutputOptions {
@@ -152,27 +161,6 @@ impl TaskRunner {
         }))
     }
 
-    fn store_checkpoint(&self, replica: ReplicaId, path: &Path) -> Execution {
-        let adopted = self.cache.adopt(path);
-        let stored = async move {
-            let pin = adopted.await.map_err(|error| failure::from_cache(&error))?;
-            // The slot may have replaced the file since its event, so read the actual header.
-            let path = pin.path();
-            let header = cache::blocking(move || checkpoint::inspect(&path)).await;
-            let header = header.map_err(|error| Failure::new(FailureKind::Host, &error))?;
-            let digest = pin.digest();
-            let bytes = pin.bytes();
-            let state_hash = Digest(header.state_hash);
-            let checkpoint = CheckpointRef { digest, step: header.step, bytes, state_hash };
-            Ok(TaskOutput::Checkpoint(checkpoint, Arc::new(pin)))
-        };
-        Execution::Background(Box::pin(async move {
-            stored.await.inspect_err(|Failure { message, .. }| {
-                tracing::warn!(%replica, error = message, "cannot store a checkpoint");
-            })
-        }))
-    }
-
     fn store_outputs(
         &self,
         replica: ReplicaId,
@@ -187,7 +175,7 @@ impl TaskRunner {
         };
         let seal = || Box::new(self.identity.seal_salt(&job.digest, replica.unit.index));
         let salt = is_unnumbered(replica).then(seal);
-        let cache = self.cache.clone();
+        let cache = self.cache.for_job(job.is_confidential);
         execute(Box::pin(async move {
             let stored = outputs::report(replica, &job, run, options, &cache).await;
             let (mut report, blobs) = stored.map_err(|error| failure::from_output(&error))?;
@@ -197,13 +185,34 @@ impl TaskRunner {
     }
 }
 
-fn fetch_inputs(fetch: Fetch<Native>, source: impl FnOnce() -> BlobSource) -> Execution {
+fn store_checkpoint(cache: &Cache, replica: ReplicaId, path: &Path) -> Execution {
+    let adopted = cache.adopt(path);
+    let stored = async move {
+        let pin = adopted.await.map_err(|error| failure::from_cache(&error))?;
+        // The slot may have replaced the file since its event, so read the actual header.
+        let path = pin.path();
+        let header = cache::blocking(move || checkpoint::inspect(&path)).await;
+        let header = header.map_err(|error| Failure::new(FailureKind::Host, &error))?;
+        let digest = pin.digest();
+        let bytes = pin.bytes();
+        let state_hash = Digest(header.state_hash);
+        let checkpoint = CheckpointRef { digest, step: header.step, bytes, state_hash };
+        Ok(TaskOutput::Checkpoint(checkpoint, Arc::new(pin)))
+    };
+    Execution::Background(Box::pin(async move {
+        stored.await.inspect_err(|Failure { message, .. }| {
+            tracing::warn!(%replica, error = message, "cannot store a checkpoint");
+        })
+    }))
+}
+
+fn fetch_inputs(fetch: Fetch<Native>, source: impl FnOnce(bool) -> BlobSource) -> Execution {
     if let Some(inputs) = inputs::without_io(&fetch) {
         return Execution::Inline(Box::pin(async {
             Ok(TaskOutput::Inputs { inputs, resumes: false })
         }));
     }
-    let source = source();
+    let source = source(fetch.job.is_confidential);
     Execution::Background(Box::pin(async move {
         let inputs = inputs::fetch(&fetch, &source).await.map_err(|error| {
             tracing::info!(replica = %fetch.replica, %error, "cannot fetch a unit's inputs");
@@ -233,7 +242,7 @@ fn resupply(channel: Option<Channel>, cache: Cache, digests: Vec<Digest>) -> Exe
     Execution::Background(Box::pin(async move {
         for digest in digests {
             if let Some(channel) = &channel
-                && let Ok(Some(pin)) = cache.get(digest).await
+                && let Ok(Some(pin)) = cache.find(digest).await
                 && let Err(error) = cache::upload(channel, &pin).await
             {
                 tracing::debug!(%digest, %error, "cannot upload a file that the coordinator lost");

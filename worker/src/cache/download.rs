@@ -54,18 +54,18 @@ pub(super) async fn download(
     channel: &Channel,
     pin: &Pin,
 ) -> Result<(), DownloadError> {
-    let path = shared.path(State::Partial, pin.digest);
-    shared.index().set_state(pin.digest, State::Partial);
+    let path = shared.path(State::Partial, pin.name);
+    shared.index().set_state(pin.name, State::Partial);
     let mut partial = Partial::open(&path, pin).await.map_err(|source| io_error(&path, source))?;
     if partial.received < pin.bytes || pin.bytes == 0 {
-        let stream = request_range(channel, pin.digest, partial.received, 0).await?;
+        let stream = request_range(channel, pin.digest(), partial.received, 0).await?;
         partial.receive(stream, pin, &path).await?;
     }
     let actual = Digest(partial.hasher.finalize().into());
     partial.file.flush().await.map_err(|source| io_error(&path, source))?;
-    if actual != pin.digest {
-        shared.remove_file(State::Partial, pin.digest);
-        return Err(DownloadError::Corrupt(pin.digest));
+    if actual != pin.digest() {
+        shared.remove_file(State::Partial, pin.name);
+        return Err(DownloadError::Corrupt(pin.digest()));
     }
     Ok(pin.install(&path).await?)
 }
@@ -130,7 +130,7 @@ impl Partial {
         pin: &Pin,
         path: &Path,
     ) -> Result<(), DownloadError> {
-        let digest = pin.digest;
+        let digest = pin.digest();
         loop {
             let chunk = match timeout(READ_TIMEOUT, stream.message()).await {
                 Ok(Ok(Some(chunk))) => chunk.data,

@@ -28,7 +28,7 @@ pub(super) fn scan(dir: &Path, state: State, index: &mut Index) -> Result<(), Ca
     for (_, path, bytes) in files {
         let name = path.file_name().and_then(|name| name.to_str());
         match name.and_then(|name| name.parse().ok()) {
-            Some(digest) if index.insert(digest, bytes, state) => {}
+            Some(name) if index.insert(name, bytes, state) => {}
             Some(_) | None => fs::remove_file(&path).map_err(|source| io_error(&path, source))?,
         }
     }

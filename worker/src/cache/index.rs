@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use manyhands_core::base::digest::Digest;
-
 use super::error::CacheError;
+use super::name::Name;
 
 /// How much of a blob is on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,9 +40,9 @@ struct Entry {
 
 #[derive(Debug)]
 pub(super) struct Index {
-    entries: BTreeMap<Digest, Entry>,
+    entries: BTreeMap<Name, Entry>,
     /// Unpinned blobs, least recently used first.
-    unused: BTreeMap<u64, Digest>,
+    unused: BTreeMap<u64, Name>,
     /// A logical clock that orders `unused`.
     clock: u64,
     bytes: u64,
@@ -56,48 +55,48 @@ impl Index {
     }
 
     /// Whether any part of the blob is cached.
-    pub(super) fn contains(&self, digest: Digest) -> bool {
-        self.entries.contains_key(&digest)
+    pub(super) fn contains(&self, name: Name) -> bool {
+        self.entries.contains_key(&name)
     }
 
-    /// Adds an unpinned blob. Returns `false` if the digest is already indexed, so complete blobs
+    /// Adds an unpinned blob. Returns `false` if the name is already indexed, so complete blobs
     /// must be added before partial ones.
-    pub(super) fn insert(&mut self, digest: Digest, bytes: u64, state: State) -> bool {
-        if self.entries.contains_key(&digest) {
+    pub(super) fn insert(&mut self, name: Name, bytes: u64, state: State) -> bool {
+        if self.entries.contains_key(&name) {
             return false;
         }
         self.clock += 1;
-        self.unused.insert(self.clock, digest);
-        self.entries.insert(digest, Entry { bytes, state, pins: 0, last_used: self.clock });
+        self.unused.insert(self.clock, name);
+        self.entries.insert(name, Entry { bytes, state, pins: 0, last_used: self.clock });
         self.bytes += bytes;
         true
     }
 
     /// Pins an indexed blob, and returns its size and state.
-    pub(super) fn pin(&mut self, digest: Digest) -> Option<(u64, State)> {
-        let entry = self.entries.get_mut(&digest)?;
+    pub(super) fn pin(&mut self, name: Name) -> Option<(u64, State)> {
+        let entry = self.entries.get_mut(&name)?;
         self.unused.remove(&entry.last_used);
         entry.pins += 1;
         Some((entry.bytes, entry.state))
     }
 
     /// Releases one pin. Releasing the last one makes the blob the most recently used.
-    pub(super) fn unpin(&mut self, digest: Digest) {
-        let Some(entry) = self.entries.get_mut(&digest) else { return };
+    pub(super) fn unpin(&mut self, name: Name) {
+        let Some(entry) = self.entries.get_mut(&name) else { return };
         entry.pins = entry.pins.saturating_sub(1);
         if entry.pins == 0 {
             self.clock += 1;
             entry.last_used = self.clock;
-            self.unused.insert(self.clock, digest);
+            self.unused.insert(self.clock, name);
         }
     }
 
     /// Releases one pin. If it was the last, removes the entry and returns its state, so that the
     /// caller can delete the file.
-    pub(super) fn unpin_and_remove(&mut self, digest: Digest) -> Option<State> {
-        self.unpin(digest);
-        self.entries.get(&digest).filter(|entry| entry.pins == 0)?;
-        self.remove(digest).map(|(_, state)| state)
+    pub(super) fn unpin_and_remove(&mut self, name: Name) -> Option<State> {
+        self.unpin(name);
+        self.entries.get(&name).filter(|entry| entry.pins == 0)?;
+        self.remove(name).map(|(_, state)| state)
     }
 
     pub(super) fn bytes_max(&self) -> u64 {
@@ -109,9 +108,8 @@ impl Index {
     }
 
     /// Fails if the blob does not fit alongside the pinned blobs.
-    pub(super) fn check_capacity(&self, digest: Digest, bytes: u64) -> Result<(), CacheError> {
-        let others =
-            self.entries.iter().filter(|(other, entry)| **other != digest && entry.pins > 0);
+    pub(super) fn check_capacity(&self, name: Name, bytes: u64) -> Result<(), CacheError> {
+        let others = self.entries.iter().filter(|(other, entry)| **other != name && entry.pins > 0);
         let pinned: u64 = others.map(|(_, entry)| entry.bytes).sum();
         if pinned.saturating_add(bytes) > self.bytes_max && bytes > 0 {
             return Err(CacheError::Full { bytes, bytes_max: self.bytes_max });
@@ -120,20 +118,20 @@ impl Index {
     }
 
     /// Removes and returns the least recently used blobs until the cache is within its limit.
-    pub(super) fn trim(&mut self) -> Vec<(Digest, State)> {
+    pub(super) fn trim(&mut self) -> Vec<(Name, State)> {
         let mut victims = Vec::new();
         while self.is_over_limit()
-            && let Some((_, digest)) = self.unused.pop_first()
+            && let Some((_, name)) = self.unused.pop_first()
         {
-            victims.extend(self.remove(digest));
+            victims.extend(self.remove(name));
         }
         victims
     }
 
     /// Removes and returns all unpinned blobs for which `keep` returns `false`.
-    pub(super) fn remove_unused(&mut self, keep: impl Fn(Digest) -> bool) -> Vec<(Digest, State)> {
-        let victims: Vec<Digest> = self.unused.values().copied().filter(|it| !keep(*it)).collect();
-        victims.into_iter().filter_map(|digest| self.remove(digest)).collect()
+    pub(super) fn remove_unused(&mut self, keep: impl Fn(Name) -> bool) -> Vec<(Name, State)> {
+        let victims: Vec<Name> = self.unused.values().copied().filter(|it| !keep(*it)).collect();
+        victims.into_iter().filter_map(|name| self.remove(name)).collect()
     }
 
     pub(super) fn invalidate(&mut self) {
@@ -143,25 +141,25 @@ impl Index {
     }
 
     /// Reserves `bytes` for an incoming blob, and pins it.
-    pub(super) fn reserve(&mut self, digest: Digest, bytes: u64) {
-        self.insert(digest, 0, State::Partial);
-        self.pin(digest);
-        if let Some(entry) = self.entries.get_mut(&digest) {
+    pub(super) fn reserve(&mut self, name: Name, bytes: u64) {
+        self.insert(name, 0, State::Partial);
+        self.pin(name);
+        if let Some(entry) = self.entries.get_mut(&name) {
             self.bytes = self.bytes - entry.bytes + bytes;
             entry.bytes = bytes;
         }
     }
 
-    pub(super) fn set_state(&mut self, digest: Digest, state: State) {
-        if let Some(entry) = self.entries.get_mut(&digest) {
+    pub(super) fn set_state(&mut self, name: Name, state: State) {
+        if let Some(entry) = self.entries.get_mut(&name) {
             entry.state = state;
         }
     }
 
-    fn remove(&mut self, digest: Digest) -> Option<(Digest, State)> {
-        let entry = self.entries.remove(&digest)?;
+    fn remove(&mut self, name: Name) -> Option<(Name, State)> {
+        let entry = self.entries.remove(&name)?;
         self.unused.remove(&entry.last_used);
         self.bytes -= entry.bytes;
-        Some((digest, entry.state))
+        Some((name, entry.state))
     }
 }

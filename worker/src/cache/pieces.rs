@@ -41,30 +41,31 @@ pub(super) async fn fetch(
     origin: Option<&Origin>,
     pin: &Pin,
 ) -> Result<(), DownloadError> {
-    shared.index().set_state(pin.digest, State::Pieces);
+    shared.index().set_state(pin.digest().into(), State::Pieces);
     let blob = open_partial(shared, pin).await?;
     let sources =
         origin.and_then(|origin| origin.peer.as_ref()).map_or(&[][..], std::slice::from_ref);
     let is_complete = match swarm.share(blob, sources) {
         Ok(()) => {
-            let mut membership = SwarmMembership { swarm, digest: pin.digest, is_complete: false };
-            membership.is_complete = wait_for_swarm(swarm, pin.digest).await;
+            let mut membership =
+                SwarmMembership { swarm, digest: pin.digest(), is_complete: false };
+            membership.is_complete = wait_for_swarm(swarm, pin.digest()).await;
             membership.is_complete
         }
         Err(error) => {
-            tracing::debug!(digest = %pin.digest, %error, "cannot download from other workers");
+            tracing::debug!(digest = %pin.digest(), %error, "cannot download from other workers");
             false
         }
     };
     if !is_complete {
         // The pieces received so far stay on disk.
-        let origin = origin.ok_or(DownloadError::Interrupted(pin.digest))?;
+        let origin = origin.ok_or(DownloadError::Interrupted(pin.digest()))?;
         fetch_missing(shared, &origin.channel, pin).await?;
         // The outboard covers only the pieces that came from the swarm.
-        let outboard = shared.outboard(pin.digest);
+        let outboard = shared.outboard(pin.digest());
         fs::remove_file(&outboard).await.map_err(|source| io_error(&outboard, source))?;
     }
-    pin.install(&shared.path(State::Pieces, pin.digest)).await?;
+    pin.install(&shared.path(State::Pieces, pin.digest().into())).await?;
     shared.count_written(pin.bytes);
     Ok(())
 }
@@ -112,20 +113,20 @@ async fn wait_for_swarm(swarm: &Swarm, digest: Digest) -> bool {
 /// Downloads the missing ranges from the coordinator.
 async fn fetch_missing(shared: &Shared, channel: &Channel, pin: &Pin) -> Result<(), DownloadError> {
     let blob = open_partial(shared, pin).await?;
-    let path = shared.path(State::Pieces, pin.digest);
+    let path = shared.path(State::Pieces, pin.digest().into());
     let write_error = |source| DownloadError::from(io_error(&path, source));
     let mut file = fs::OpenOptions::new().write(true).open(&path).await.map_err(write_error)?;
     for range in missing_ranges(&blob) {
         let mut remaining = range.end - range.start;
         file.seek(std::io::SeekFrom::Start(range.start)).await.map_err(write_error)?;
         let mut stream =
-            download::request_range(channel, pin.digest, range.start, remaining).await?;
+            download::request_range(channel, pin.digest(), range.start, remaining).await?;
         while remaining > 0 {
             let chunk = match timeout(READ_TIMEOUT, stream.message()).await {
                 Ok(Ok(Some(chunk))) if chunk.data.len() as u64 <= remaining => chunk.data,
-                Ok(Ok(Some(_) | None)) => return Err(DownloadError::Corrupt(pin.digest)),
-                Ok(Err(status)) => return Err(download::status_error(pin.digest, status)),
-                Err(_elapsed) => return Err(DownloadError::Interrupted(pin.digest)),
+                Ok(Ok(Some(_) | None)) => return Err(DownloadError::Corrupt(pin.digest())),
+                Ok(Err(status)) => return Err(download::status_error(pin.digest(), status)),
+                Err(_elapsed) => return Err(DownloadError::Interrupted(pin.digest())),
             };
             shared.count_direct(chunk.len());
             remaining -= chunk.len() as u64;
@@ -134,12 +135,12 @@ async fn fetch_missing(shared: &Shared, channel: &Channel, pin: &Pin) -> Result<
     }
     file.flush().await.map_err(write_error)?;
     let actual = blocking(move || hash_file(&path)).await;
-    if actual.ok() == Some(pin.digest) {
+    if actual.ok() == Some(pin.digest()) {
         return Ok(());
     }
     // The ranges were not verified individually, so the whole file must be discarded.
-    shared.remove_file(State::Pieces, pin.digest);
-    Err(DownloadError::Corrupt(pin.digest))
+    shared.remove_file(State::Pieces, pin.digest().into());
+    Err(DownloadError::Corrupt(pin.digest()))
 }
 
 /// The missing byte ranges, with adjacent ones merged.
@@ -157,16 +158,16 @@ fn missing_ranges(blob: &Blob) -> Vec<Range<u64>> {
 }
 
 async fn open_partial(shared: &Shared, pin: &Pin) -> Result<Blob, DownloadError> {
-    let digest = pin.digest;
+    let digest = pin.digest();
     let bytes = pin.bytes;
-    let data = shared.path(State::Pieces, digest);
+    let data = shared.path(State::Pieces, digest.into());
     let outboard = shared.outboard(digest);
     let blob = blocking(move || Blob::partial(&data, &outboard, digest, bytes)).await;
     Ok(blob.map_err(|error| blob_error(shared, digest, error))?)
 }
 
 pub(super) fn blob_error(shared: &Shared, digest: Digest, error: BlobError) -> CacheError {
-    let path = shared.path(State::Pieces, digest);
+    let path = shared.path(State::Pieces, digest.into());
     match error {
         BlobError::Io(source) => io_error(&path, source),
         other => CacheError::Io { path, source: std::io::Error::other(other) },

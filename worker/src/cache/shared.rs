@@ -15,12 +15,13 @@ use tokio::sync::Mutex as AsyncMutex;
 use super::error::{CacheError, io_error};
 use super::files::blocking;
 use super::index::{Index, State};
+use super::name::Name;
 
 #[derive(Debug)]
 pub(super) struct Shared {
     pub(super) root: PathBuf,
     index: Mutex<Index>,
-    download_locks: Mutex<BTreeMap<Digest, Arc<AsyncMutex<()>>>>,
+    download_locks: Mutex<BTreeMap<Name, Arc<AsyncMutex<()>>>>,
     /// Blob bytes uploaded or downloaded directly since the counter was last taken.
     pub(super) transferred_bytes: AtomicU64,
     /// Total bytes downloaded directly from the coordinator.
@@ -35,7 +36,7 @@ pub(super) struct Shared {
 #[derive(Debug)]
 pub(crate) struct Pin {
     pub(super) shared: Arc<Shared>,
-    pub(super) digest: Digest,
+    pub(super) name: Name,
     pub(super) bytes: u64,
 }
 
@@ -47,31 +48,31 @@ impl Shared {
     }
 
     /// The lock that allows only one download of a blob at a time.
-    pub(super) fn download_lock(&self, digest: Digest) -> Arc<AsyncMutex<()>> {
+    pub(super) fn download_lock(&self, name: Name) -> Arc<AsyncMutex<()>> {
         let mut locks = self.download_locks.lock().unwrap_or_else(PoisonError::into_inner);
         locks.retain(|_, lock| Arc::strong_count(lock) > 1);
-        Arc::clone(locks.entry(digest).or_default())
+        Arc::clone(locks.entry(name).or_default())
     }
 
     /// Reserves space for a blob that is about to be written, and pins it.
-    pub(super) fn reserve(self: &Arc<Self>, digest: Digest, bytes: u64) -> Result<Pin, CacheError> {
+    pub(super) fn reserve(self: &Arc<Self>, name: Name, bytes: u64) -> Result<Pin, CacheError> {
         let mut index = self.index();
-        index.check_capacity(digest, bytes)?;
-        index.reserve(digest, bytes);
+        index.check_capacity(name, bytes)?;
+        index.reserve(name, bytes);
         drop(index);
         self.trim();
-        Ok(Pin { shared: Arc::clone(self), digest, bytes })
+        Ok(Pin { shared: Arc::clone(self), name, bytes })
     }
 
     /// Like [`reserve`](Self::reserve), but may exceed the size limit.
     pub(super) fn reserve_output(
         self: &Arc<Self>,
-        digest: Digest,
+        name: Name,
         bytes: u64,
     ) -> Result<Pin, CacheError> {
-        self.index().reserve(digest, bytes);
+        self.index().reserve(name, bytes);
         self.trim();
-        Ok(Pin { shared: Arc::clone(self), digest, bytes })
+        Ok(Pin { shared: Arc::clone(self), name, bytes })
     }
 
     pub(super) fn trim(&self) {
@@ -79,10 +80,10 @@ impl Shared {
         self.evict(victims);
     }
 
-    pub(super) fn evict(&self, victims: Vec<(Digest, State)>) {
-        for (digest, state) in victims {
-            tracing::debug!(%digest, "removed a file from the cache");
-            self.remove_file(state, digest);
+    pub(super) fn evict(&self, victims: Vec<(Name, State)>) {
+        for (name, state) in victims {
+            tracing::debug!(%name, "removed a file from the cache");
+            self.remove_file(state, name);
         }
     }
 
@@ -104,8 +105,8 @@ impl Shared {
         self.index.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn path(&self, state: State, digest: Digest) -> PathBuf {
-        self.root.join(state.folder()).join(digest.to_string())
+    pub(super) fn path(&self, state: State, name: Name) -> PathBuf {
+        self.root.join(state.folder()).join(name.to_string())
     }
 
     /// The path of the hash tree that verifies the blob's pieces.
@@ -130,12 +131,14 @@ impl Shared {
         clear().map_err(|source| io_error(&dir, source))
     }
 
-    pub(super) fn remove_file(&self, state: State, digest: Digest) {
-        if let Some(swarm) = &self.swarm {
+    pub(super) fn remove_file(&self, state: State, name: Name) {
+        let shared = (!name.is_confidential).then_some(name.digest);
+        if let Some((swarm, digest)) = self.swarm.as_ref().zip(shared) {
             // An open swarm would keep the deleted files on disk.
             swarm.leave(digest);
         }
-        for path in [self.path(state, digest), self.outboard(digest)] {
+        let outboard = shared.map(|digest| self.outboard(digest));
+        for path in [self.path(state, name)].into_iter().chain(outboard) {
             if let Err(error) = fs::remove_file(&path)
                 && error.kind() != io::ErrorKind::NotFound
             {
@@ -147,7 +150,7 @@ impl Shared {
 
 impl Pin {
     pub(crate) fn digest(&self) -> Digest {
-        self.digest
+        self.name.digest
     }
 
     pub(crate) fn bytes(&self) -> u64 {
@@ -156,7 +159,7 @@ impl Pin {
 
     /// The blob's file, which exists as long as this pin does.
     pub(crate) fn path(&self) -> PathBuf {
-        self.shared.path(State::Verified, self.digest)
+        self.shared.path(State::Verified, self.name)
     }
 
     /// Reads the whole blob into memory.
@@ -172,15 +175,15 @@ impl Pin {
         let (from, to) = (download.to_owned(), self.path());
         let result = blocking(move || disk::rename(&from, &to)).await;
         result.map_err(|source| io_error(download, source))?;
-        self.shared.index().set_state(self.digest, State::Verified);
+        self.shared.index().set_state(self.name, State::Verified);
         Ok(())
     }
 
     /// Removes the blob, unless another pin holds it.
     pub(crate) fn discard(self) {
-        let removed = self.shared.index().unpin_and_remove(self.digest);
+        let removed = self.shared.index().unpin_and_remove(self.name);
         if let Some(state) = removed {
-            self.shared.remove_file(state, self.digest);
+            self.shared.remove_file(state, self.name);
         }
         // The index has already released this pin.
         mem::forget(self);
@@ -189,6 +192,6 @@ impl Pin {
 
 impl Drop for Pin {
     fn drop(&mut self) {
-        self.shared.index().unpin(self.digest);
+        self.shared.index().unpin(self.name);
     }
 }

@@ -18,6 +18,7 @@ use super::download::{DownloadError, download};
 use super::error::{CacheError, io_error};
 use super::files::{blocking, hash_file, scan, write_blob};
 use super::index::{Index, State};
+use super::name::Name;
 use super::pieces::{self, Origin, blob_error};
 use super::shared::{Pin, Shared};
 
@@ -25,10 +26,12 @@ use super::shared::{Pin, Shared};
 #[derive(Clone, Debug)]
 pub(crate) struct Cache {
     shared: Arc<Shared>,
+    /// Whether this handle finds and stores the blobs of confidential jobs, or the others.
+    is_confidential: bool,
 }
 
 /// How space for a new blob is reserved.
-type Reserve = fn(&Arc<Shared>, Digest, u64) -> Result<Pin, CacheError>;
+type Reserve = fn(&Arc<Shared>, Name, u64) -> Result<Pin, CacheError>;
 
 impl Cache {
     /// Returns the blob bytes sent and received since the last call.
@@ -68,26 +71,44 @@ impl Cache {
         let shared = Shared::new(root.to_owned(), index, swarm);
         shared.clear_outboards()?;
         shared.trim();
-        Ok(Self { shared: Arc::new(shared) })
+        Ok(Self { shared: Arc::new(shared), is_confidential: false })
+    }
+
+    /// The handle for the blobs of a job.
+    pub(crate) fn for_job(&self, is_confidential: bool) -> Self {
+        Self { shared: Arc::clone(&self.shared), is_confidential }
+    }
+
+    fn name(&self, digest: Digest) -> Name {
+        Name { digest, is_confidential: self.is_confidential }
+    }
+
+    /// Returns a blob of any job, if it is cached.
+    pub(crate) async fn find(&self, digest: Digest) -> Result<Option<Pin>, CacheError> {
+        match self.for_job(true).get(digest).await? {
+            None => self.for_job(false).get(digest).await,
+            pin => Ok(pin),
+        }
     }
 
     /// Returns the blob if it is cached. A blob that this process has not verified yet is hashed
     /// first, and removed if it is corrupt.
     pub(crate) async fn get(&self, digest: Digest) -> Result<Option<Pin>, CacheError> {
-        let Some((bytes, state)) = self.shared.index().pin(digest) else { return Ok(None) };
-        let pin = Pin { shared: Arc::clone(&self.shared), digest, bytes };
+        let name = self.name(digest);
+        let Some((bytes, state)) = self.shared.index().pin(name) else { return Ok(None) };
+        let pin = Pin { shared: Arc::clone(&self.shared), name, bytes };
         match state {
             State::Verified => Ok(Some(pin)),
             State::Partial | State::Pieces => Ok(None),
             State::Unverified => {
                 let path = pin.path();
                 if blocking(move || hash_file(&path)).await.is_ok_and(|actual| actual == digest) {
-                    self.shared.index().set_state(digest, State::Verified);
+                    self.shared.index().set_state(name, State::Verified);
                     return Ok(Some(pin));
                 }
                 tracing::warn!(%digest, "a cached file is corrupt; fetching it again");
                 // Remove the file even if it has other pins, so that the swarm stops serving it.
-                self.shared.remove_file(state, digest);
+                self.shared.remove_file(state, name);
                 pin.discard();
                 Ok(None)
             }
@@ -105,15 +126,16 @@ impl Cache {
         if let Some(pin) = self.get(digest).await? {
             return Ok(pin);
         }
-        let lock = self.shared.download_lock(digest);
+        let lock = self.shared.download_lock(self.name(digest));
         let _guard = lock.lock().await;
         if let Some(pin) = self.get(digest).await? {
             return Ok(pin);
         }
-        let pin = self.shared.reserve(digest, bytes)?;
+        let pin = self.shared.reserve(self.name(digest), bytes)?;
         // Peers may have the blob even when no coordinator is connected.
-        let use_swarm =
-            bytes > WHOLE_BYTES_MAX && origin.is_none_or(|origin| origin.peer.is_some());
+        let use_swarm = !self.is_confidential
+            && bytes > WHOLE_BYTES_MAX
+            && origin.is_none_or(|origin| origin.peer.is_some());
         match (&self.shared.swarm, origin) {
             (Some(swarm), _) if use_swarm => {
                 pieces::fetch(&self.shared, swarm, origin, &pin).await?
@@ -129,7 +151,7 @@ impl Cache {
         &self,
         digest: Digest,
     ) -> Result<Option<(Pin, Blob)>, CacheError> {
-        let Some(pin) = self.get(digest).await? else { return Ok(None) };
+        let Some(pin) = self.for_job(false).get(digest).await? else { return Ok(None) };
         if pin.bytes <= WHOLE_BYTES_MAX {
             return Ok(None);
         }
@@ -164,7 +186,7 @@ impl Cache {
 
     /// Evicts every unpinned blob for which `keep` returns `false`.
     pub(crate) fn evict_unused(&self, keep: impl Fn(Digest) -> bool) {
-        let victims = self.shared.index().remove_unused(keep);
+        let victims = self.shared.index().remove_unused(|name| keep(name.digest));
         self.shared.evict(victims);
     }
 
@@ -205,12 +227,12 @@ impl Cache {
         if let Some(pin) = self.get(digest).await? {
             return Ok(pin);
         }
-        let pin = reserve(&self.shared, digest, content.len() as u64)?;
+        let pin = reserve(&self.shared, self.name(digest), content.len() as u64)?;
         let (root, path) = (self.shared.root.clone(), pin.path());
         let result = blocking(move || write_blob(&root, &path, &content, flush)).await;
         result.map_err(|source| io_error(&self.shared.root, source))?;
         self.shared.count_written(pin.bytes);
-        self.shared.index().set_state(digest, State::Verified);
+        self.shared.index().set_state(pin.name, State::Verified);
         Ok(pin)
     }
 
@@ -231,7 +253,7 @@ impl Cache {
         digest: Digest,
     ) -> Result<Pin, CacheError> {
         let pin = self.take_file(path, Shared::reserve_output).await?;
-        if pin.digest == digest {
+        if pin.digest() == digest {
             return Ok(pin);
         }
         pin.discard();
@@ -257,10 +279,10 @@ impl Cache {
             if let Some(pin) = cache.get(digest).await? {
                 return Ok(pin);
             }
-            let pin = reserve(&cache.shared, digest, bytes)?;
+            let pin = reserve(&cache.shared, cache.name(digest), bytes)?;
             let to = pin.path();
             disk::persist(temp, &to).map_err(|source| io_error(&to, source))?;
-            cache.shared.index().set_state(digest, State::Verified);
+            cache.shared.index().set_state(pin.name, State::Verified);
             Ok(pin)
         }
     }

@@ -53,7 +53,7 @@ pub(crate) async fn upload(channel: &Channel, pin: &Pin) -> Result<(), UploadErr
 
 async fn put(channel: &Channel, pin: &Pin, mut file: fs::File) -> Result<(), Status> {
     let mut blobs = BlobsClient::new(channel.clone());
-    let digest = Bytes::copy_from_slice(pin.digest.as_bytes());
+    let digest = Bytes::copy_from_slice(pin.digest().as_bytes());
     let request = v1::MissingRequest { digests: vec![digest.clone()] };
     if blobs.missing(request).await?.into_inner().digests.is_empty() {
         return Ok(());
@@ -62,7 +62,11 @@ async fn put(channel: &Channel, pin: &Pin, mut file: fs::File) -> Result<(), Sta
     let (chunks, receiver) = mpsc::channel(CHUNKS_AHEAD);
     let shared = Arc::clone(&pin.shared);
     let reader = async move {
-        let mut head = Some(v1::PutHead { digest, size_bytes: pin.bytes });
+        let mut head = Some(v1::PutHead {
+            digest,
+            size_bytes: pin.bytes,
+            confidential: pin.name.is_confidential,
+        });
         loop {
             let mut data = vec![0; CHUNK_BYTES_MAX];
             let length = file.read(&mut data).await?;

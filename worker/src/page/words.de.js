@@ -113,7 +113,7 @@ export default {
   "waiting for the daily disk write budget to reset": "Tageslimit für Schreibzugriffe erreicht",
   "waiting for work": "Warten auf Arbeit",
   "waiting for the coordinator": "Warten auf den Koordinator",
-  "waiting for this host's suspension to end": "Computer gesperrt",
+  "waiting for the project to admit this host": "Computer nicht zugelassen",
   "waiting for downloads": "Warten auf Downloads",
   "waiting for the worker to shut down": "Worker wird beendet",
   "waiting for the machine to wake up": "Ruhezustand",

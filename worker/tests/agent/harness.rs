@@ -212,6 +212,7 @@ impl Job {
         let scientist = Identity::from_seed(&[9; 32]);
         let signature = scientist.sign(MANIFEST_SIGNATURE, digest.as_bytes());
         let leased = v1::LeasedJob {
+            confidential: false,
             job: 1,
             manifest: Bytes::copy_from_slice(digest.as_bytes()),
             manifest_bytes: manifest.len() as u64,

@@ -9,6 +9,7 @@ use std::path::Path;
 use manyhands::job_file::{FileCache, Stage, Workflow, WorkflowFile};
 use manyhands::upload::{Content, LocalBlob};
 use manyhands_coordinator::blobs::Blobs;
+use manyhands_coordinator::internal::announce_upload;
 use manyhands_coordinator::{UploadedJob, UploadedStage};
 use manyhands_core::job::private::JobSecret;
 use manyhands_proto::private::Cipher;
@@ -23,9 +24,13 @@ pub(super) fn read(path: &Path, secret: JobSecret, blobs: &Blobs) -> Result<Uplo
     let mut stages = Vec::new();
     let mut warnings = Vec::new();
     let mut without_browsers = Vec::new();
+    let mut restrictions = BTreeMap::new();
     for (Stage { job, temporary, .. }, optional) in
         described.into_iter().zip(file.optional_outputs())
     {
+        let keys = job.manifest.restrictions();
+        announce_upload(job.blobs.iter().map(|blob| blob.digest).collect(), keys.confidential)?;
+        restrictions.insert(job.digest, keys.clone());
         for blob in &job.blobs {
             store_blob(blobs, blob).map_err(|error| error.to_string())?;
         }
@@ -41,7 +46,16 @@ pub(super) fn read(path: &Path, secret: JobSecret, blobs: &Blobs) -> Result<Uplo
     let (manifest, secret) =
         stages.last().map(|it| (it.manifest, it.secret)).ok_or("the job file defines no job")?;
     let public = file.public().cloned();
-    Ok(UploadedJob { manifest, secret, doubts: warnings, name, stages, without_browsers, public })
+    Ok(UploadedJob {
+        manifest,
+        secret,
+        doubts: warnings,
+        name,
+        stages,
+        without_browsers,
+        restrictions,
+        public,
+    })
 }
 
 fn store_blob(blobs: &Blobs, blob: &LocalBlob) -> Result<(), Box<dyn Error>> {

@@ -5,6 +5,7 @@ use toml::Spanned;
 
 use crate::job_file::JobFileError;
 use crate::job_file::raw::RawJob;
+use crate::job_file::restrictions;
 use crate::job_file::source::SourceText;
 use crate::job_file::workflow_error::{WorkflowError, choices};
 
@@ -13,6 +14,7 @@ pub(super) fn split(
     source: &SourceText,
     mut file: RawJob,
 ) -> Result<Vec<(String, RawJob)>, JobFileError> {
+    restrictions::check_file(source, &file)?;
     let raw = std::mem::take(&mut file.stage);
     if raw.is_empty() {
         return sort_by_dependency(source, vec![(String::new(), file)]);
@@ -75,6 +77,8 @@ fn with_defaults(mut stage: RawJob, file: &RawJob) -> RawJob {
     inherit(&mut stage.clock, &file.clock);
     inherit(&mut stage.profile, &file.profile);
     inherit(&mut stage.browsers, &file.browsers);
+    inherit(&mut stage.hosts, &file.hosts);
+    inherit(&mut stage.confidential, &file.confidential);
     inherit(&mut stage.seed, &file.seed);
     inherit(&mut stage.memory, &file.memory);
     inherit(&mut stage.priority, &file.priority);

@@ -53,7 +53,11 @@ fn uploads_to_a_silent_bucket_do_not_cost_the_lease() {
         runtime.block_on(join_all((0..6).map(|_| link::connect(&leader_endpoint, &operator))));
     let put = async |number: u32| {
         let data = number.to_le_bytes().to_vec();
-        let head = Some(v1::PutHead { digest: digest_bytes(Digest::of(&data)), size_bytes: 4 });
+        let head = Some(v1::PutHead {
+            confidential: false,
+            digest: digest_bytes(Digest::of(&data)),
+            size_bytes: 4,
+        });
         let mut blobs = BlobsClient::new(channels[number as usize % 6].as_ref().unwrap().clone());
         blobs.put(tokio_stream::iter([v1::PutChunk { head, data: data.into() }])).await
     };

@@ -84,8 +84,14 @@ fn assert_results_are_reusable(grid: &Grid) {
 
 fn assert_recovery_code_adds_a_computer(grid: &mut Grid) {
     let code = fs::read_to_string(grid.path(RECOVERY_CODE)).unwrap();
-    let worker = grid.start_worker("laptop", code.trim(), "always = true\nlan = false");
-    worker.wait_for(|line| line.starts_with("connected"));
+    grid.start_worker("laptop", code.trim(), "always = true\nlan = false");
+    // Ada's invite was for one computer.
+    grid.wait_until(|grid| grid.hosts().as_array().unwrap().len() > WORKERS.len());
+    assert_eq!(grid.host("laptop")["awaits_approval"], true);
+    let (laptop, data) = (grid.host("laptop")["id"].to_string(), grid.text("coordinator"));
+    grid.ok(&["host", "approve", &laptop, "--data", &data]);
+    grid.stop_worker("laptop");
+    grid.restart_worker("laptop").wait_for(|line| line.starts_with("connected"));
     let volunteer = |name| grid.host(name)["volunteer"].clone();
     assert_eq!(volunteer("laptop"), volunteer("ada"));
     assert_ne!(volunteer("laptop"), volunteer("grace"));
@@ -104,7 +110,10 @@ pub(super) fn write() -> Grid {
     let held = grid.submit_text("name = \"held\"\nmodule = \"walk64.wasm\"\nargs = [\"0\"]\n");
     grid.ok(&["hold", &held.0.to_string()]);
     for name in WORKERS {
-        grid.add_worker(name, name, "lan = false\ndrain_grace = \"3 s\"\n[peers]\nmode = \"off\"");
+        // An account that an invite names cannot create a recovery code.
+        let invite = grid.invite(&["--role", "worker"]);
+        let settings = "always = true\nlan = false\ndrain_grace = '3 s'\npeers.mode = 'off'";
+        grid.start_worker(name, &invite, settings).wait_for(|line| line.starts_with("connected"));
     }
     fs::write(grid.path(RECOVERY_CODE), people::create_recovery_code(&grid) + "\n").unwrap();
     for rows in [3, 4] {

@@ -13,11 +13,12 @@ pub struct ShowcaseSource {
     workflows: Vec<JobId>,
 }
 
-/// Looks up the workflows of those jobs that exist and are not deleted.
+/// Looks up the workflows of those jobs that exist, and are neither deleted nor confidential.
 pub fn showcase_sources(store: &dyn Store, jobs: &[JobId]) -> Result<Vec<ShowcaseSource>> {
     let mut sources = Vec::new();
     for id in jobs {
-        let Some(job) = store.job(*id)?.filter(|job| job.deleted_at.is_none()) else { continue };
+        let job = store.job(*id)?.filter(|job| job.deleted_at.is_none());
+        let Some(job) = job.filter(|job| !job.restrictions.is_confidential) else { continue };
         let workflows = query::workflows_of(store, &job)?.into_iter().rev();
         let workflows = workflows.filter(|it| it.submitter == job.submitter).map(|it| it.id);
         sources.push(ShowcaseSource { job: job.id, workflows: workflows.collect() });

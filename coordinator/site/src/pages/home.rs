@@ -1,5 +1,6 @@
 //! The home page: the project's description, statistics, jobs, news and papers.
 
+use manyhands_core::base::limits::JOBS_OPEN_MAX;
 use manyhands_core::store::Store as _;
 use maud::html;
 
@@ -15,11 +16,12 @@ const ITEMS_MAX: usize = 3;
 
 pub(crate) async fn page(cx: &Context) -> PageResult {
     let site = &cx.site;
-    let jobs =
-        site.read_store(|db| Ok((db.jobs_open(ITEMS_MAX)?, db.jobs(None, None, ITEMS_MAX)?)));
-    let (open, latest) = jobs.await?;
-    let (title, jobs) =
-        if open.is_empty() { (cx.t("Recent jobs"), latest) } else { (cx.t("Running jobs"), open) };
+    let open = site.read_store(|db| db.jobs_open(JOBS_OPEN_MAX)).await?;
+    let open: Vec<_> = open.into_iter().filter(|job| cx.may_see(job)).take(ITEMS_MAX).collect();
+    let (title, jobs) = match open.is_empty() {
+        true => (cx.t("Recent jobs"), cx.list_jobs((None, None), ITEMS_MAX).await?),
+        false => (cx.t("Running jobs"), open),
+    };
     let (jobs, counters) = (jobs::rows(cx, &jobs).await?, Counters::read(cx).await?);
     let now = clock::now();
     let days = site.community.read(move |db| totals::daily_credit(db, ALL_VOLUNTEERS, now)).await?;

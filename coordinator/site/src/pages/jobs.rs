@@ -3,7 +3,6 @@
 use manyhands_core::base::id::JobId;
 use manyhands_core::job::{Job, JobState};
 use manyhands_core::query;
-use manyhands_core::store::Store as _;
 use maud::{Markup, html};
 use tonic::Status;
 
@@ -16,8 +15,7 @@ pub(super) const PAGE_SIZE: usize = 50;
 pub(crate) async fn list(cx: &Context) -> PageResult {
     let before = cx.number("from")?.map(JobId);
     let submitter = cx.account().filter(|_| cx.field("of") == "me").map(|account| account.key);
-    let jobs =
-        cx.site.read_store(move |store| store.jobs(submitter.as_ref(), before, PAGE_SIZE)).await?;
+    let jobs = cx.list_jobs((submitter, before), PAGE_SIZE).await?;
     let rows = rows(cx, &jobs).await?;
     let content = html! {
         h1 { (cx.t("Jobs")) }
@@ -32,9 +30,10 @@ pub(crate) async fn list(cx: &Context) -> PageResult {
     Ok(layout::page(cx, cx.t("Jobs"), &content))
 }
 
-/// Renders a list of jobs with their progress. A workflow has one row for all its stages.
+/// Renders a list of jobs with their progress. A workflow has one row for all its stages. Jobs
+/// that the user may not see are left out.
 pub(super) async fn rows(cx: &Context, jobs: &[Job]) -> Result<Markup, Status> {
-    let jobs = jobs.to_vec();
+    let jobs: Vec<Job> = jobs.iter().filter(|job| cx.may_see(job)).cloned().collect();
     let jobs = &cx.site.read_store(|store| query::overview(store, jobs)).await?;
     let ids: Vec<JobId> = jobs.iter().map(|job| job.id).collect();
     let showcases = super::showcase::read(cx, ids.clone()).await?;

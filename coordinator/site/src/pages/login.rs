@@ -1,14 +1,11 @@
 //! Signing in and out. There are no passwords: the command line proves its key and gets a link.
 
 use axum::response::{IntoResponse as _, Redirect};
-use manyhands_core::host::linked::LINKED_MAX;
-use manyhands_core::store::Store as _;
-use manyhands_proto::identity::PublicKey;
 use maud::html;
 use tonic::Status;
 
 use crate::context::User;
-use crate::sessions::Kind;
+use crate::sessions::{Holder, Kind};
 use crate::widgets::{command, field, form};
 use crate::{Context, PageResult, clock, codes, layout};
 
@@ -30,8 +27,8 @@ pub(crate) async fn instructions(cx: &Context) -> PageResult {
 /// Opening a link does not sign in yet: an attacker could send the browser to a link for their own
 /// account, and link previews fetch URLs too.
 pub(crate) async fn confirm(cx: &Context) -> PageResult {
-    let key = cx.site.sessions.holder(Kind::Ticket, cx.field("ticket"), clock::now()).await?;
-    let user = ticket_user(cx, key).await?;
+    let holder = cx.site.sessions.holder(Kind::Ticket, cx.field("ticket"), clock::now()).await?;
+    let user = ticket_user(cx, holder).await?;
     let content = html! {
         h1 { (cx.t("Sign in as")) " " bdi { (user.name) } }
         p { (cx.t("Continue only if you requested this link yourself just now.")) }
@@ -41,36 +38,23 @@ pub(crate) async fn confirm(cx: &Context) -> PageResult {
 }
 
 pub(crate) async fn sign_in(cx: &Context) -> PageResult {
-    let key = cx.site.sessions.take(Kind::Ticket, cx.field("ticket"), clock::now()).await?;
-    start_session(cx, ticket_user(cx, key).await?).await
+    let holder = cx.site.sessions.take(Kind::Ticket, cx.field("ticket"), clock::now()).await?;
+    start_session(cx, ticket_user(cx, holder).await?).await
 }
 
-/// Signs in with a recovery code, as the account's computer that was seen last.
+/// Signs in with a recovery code. The session needs none of the account's computers, and ends when
+/// the code is replaced.
 pub(crate) async fn recover(cx: &Context) -> PageResult {
-    let code = codes::entered(cx)?;
-    let host = cx.site.read_store(move |store| {
-        let owner = store.volunteer_by_code(&code)?.filter(|owner| owner.recovery == Some(code));
-        let Some(owner) = owner else { return Ok(None) };
-        let mut hosts = Vec::new();
-        for host in store.load_hosts_of(owner.id, LINKED_MAX)? {
-            // A key can also be a scientist's, whose rights the code must not grant.
-            if host.revoked.is_none() && store.account(&host.key)?.is_none() {
-                hosts.push(host);
-            }
-        }
-        Ok(hosts.into_iter().max_by_key(|host| (!host.capabilities.is_browser(), host.seen_at)))
-    });
-    let key = host.await?.and_then(|host| PublicKey::from_bytes(host.key.as_bytes()).ok());
+    let user = cx.find_user(Holder::Code(codes::entered(cx, "code")?)).await?;
     let invalid = cx.t("This recovery code is not valid. It may have been replaced or revoked.");
-    let key = key.ok_or_else(|| Status::unauthenticated(invalid))?;
-    start_session(cx, ticket_user(cx, Some(key)).await?).await
+    start_session(cx, user.ok_or_else(|| Status::unauthenticated(invalid))?).await
 }
 
 async fn start_session(cx: &Context, user: User) -> PageResult {
     let sessions = &cx.site.sessions;
     let now = clock::now();
     sessions.take(Kind::Session, cx.cookie("session"), now).await?;
-    let session = sessions.issue(Kind::Session, user.key, now).await?;
+    let session = sessions.issue(Kind::Session, user.holder, now).await?;
     Ok((cx.set_cookie("session", &session), Redirect::to(user.landing_page())).into_response())
 }
 
@@ -79,8 +63,8 @@ pub(crate) async fn sign_out(cx: &Context) -> PageResult {
     Ok((cx.set_cookie("session", ""), Redirect::to("/")).into_response())
 }
 
-async fn ticket_user(cx: &Context, key: Option<PublicKey>) -> Result<User, Status> {
+async fn ticket_user(cx: &Context, holder: Option<Holder>) -> Result<User, Status> {
     let expired = cx.t("This link was used already, or is older than five minutes.");
-    let user = cx.find_user(key.ok_or_else(|| Status::unauthenticated(expired))?).await?;
+    let user = cx.find_user(holder.ok_or_else(|| Status::unauthenticated(expired))?).await?;
     user.ok_or_else(|| Status::permission_denied(cx.t("This key was revoked.")))
 }

@@ -51,9 +51,10 @@ pub(crate) async fn remove_name(cx: &Context) -> PageResult {
 pub(crate) async fn my_page(cx: &Context) -> PageResult {
     let id = cx.require_volunteer()?;
     let record = Record::read(cx, id).await?;
-    let computers = computers::list(cx, id).await?;
+    let owner = account::volunteer(cx).await?;
+    let is_managed = owner.name.is_some();
+    let computers = computers::list(cx, &owner).await?;
     let Profile { name, team } = &record.profile;
-    let has_recovery = account::has_recovery(cx).await?;
     let chosen = name.clone();
     let is_shared =
         cx.site.community.read(move |db| profiles::is_name_shared(db, id, &chosen)).await?;
@@ -62,7 +63,7 @@ pub(crate) async fn my_page(cx: &Context) -> PageResult {
     };
     let content = html! {
         h1 { (cx.t("Thank you")) @if !name.is_empty() { ", " bdi { (name) } } }
-        @if is_shared { p.sentence {
+        @if is_shared && !is_managed { p.sentence {
             (cx.t("Another volunteer has the same name. Is that you, on another computer?")) " "
             a href="/me/account#merge" { (cx.t("Merge the two accounts")) }
         } }
@@ -70,12 +71,13 @@ pub(crate) async fn my_page(cx: &Context) -> PageResult {
             h2 { (cx.t("Your computers")) }
             ul.computers data-live { (computers) }
             div.buttons {
-                form method="post" action="/me/account" {
+                @if !is_managed { form method="post" action="/me/account" {
                     button.main name="act" value="link" { (cx.t("Add a computer")) }
-                }
+                } }
                 a.button href="/me/account" { (cx.t("Account")) }
             }
-            @if !has_recovery { p.faint {
+            @if is_managed { (account::managed_note(cx)) }
+            @else if owner.recovery.is_none() { p.faint {
                 (cx.t("Without a recovery code, your account is lost with your computers' \
                     disks."))
                 " "
@@ -94,7 +96,9 @@ pub(crate) async fn my_page(cx: &Context) -> PageResult {
         }
         p.buttons {
             a.button href="/me/certificate" { (cx.t("Printable certificate")) }
-            @if cx.may(rules::TAKE_PART) { a.button href="/ledger.jsonl" { (cx.t("Download the ledger")) } }
+            @if cx.may(rules::TAKE_PART) {
+                a.button href="/ledger.jsonl" { (cx.t("Download the ledger")) }
+            }
         }
         p.faint { (cx.format("The ledger is the project's signed record of all credit earned. You \
             appear in it as volunteer {}.", &[&id.0.to_string()])) }

@@ -19,6 +19,7 @@ fn enrol(n: u32) -> Command {
     let mut key = [0; 32];
     key[..4].copy_from_slice(&n.to_le_bytes());
     let capabilities = Capabilities {
+        supports_confidential: false,
         slots: 1,
         memory_bytes: 1,
         profiles: [1].into(),

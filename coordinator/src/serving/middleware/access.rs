@@ -26,7 +26,8 @@ pub(crate) fn authorise(inner: Services, callers: Arc<Callers>) -> Services {
     let streams = Arc::new(streaming_methods());
     Services::new(service_fn(move |request: Request| {
         let path = request.uri().path();
-        let name = path.strip_prefix("/manyhands.v1.").unwrap_or_else(|| path.trim_start_matches('/'));
+        let name =
+            path.strip_prefix("/manyhands.v1.").unwrap_or_else(|| path.trim_start_matches('/'));
         let call = Call {
             name: name.to_owned(),
             is_stream: streams.contains(name),

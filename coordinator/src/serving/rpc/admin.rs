@@ -4,20 +4,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use manyhands_core::account::invite::Invite;
+use manyhands_core::account::invite::{Invite, Role};
 use manyhands_core::api::audit_log::describe;
 use manyhands_core::api::command::{Administer, Appoint, Command, Pardon, Revoke};
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::digest::Digest;
-use manyhands_core::base::id::{HostId, VolunteerId};
+use manyhands_core::base::id::{HostId, JobId, VolunteerId};
 use manyhands_core::base::key::Key;
 use manyhands_core::base::limits::JOBS_OPEN_MAX;
 use manyhands_core::base::time::Timestamp;
-use manyhands_core::internal::AdminRole;
-use manyhands_core::internal::access::rules;
-use manyhands_core::internal::{AuditLogAnswer, AuditLogQuery, SetQuota, SetQuotaCommand};
+use manyhands_core::internal::access::{Object, rules};
+use manyhands_core::internal::{
+    AdminRole, AuditLogAnswer, AuditLogQuery, HostGroup, InvalidGroup, RECOVERY_CODE_KEY, SetGroup,
+    SetQuota, SetQuotaCommand,
+};
 use manyhands_core::query::{Answer, Query};
-use manyhands_core::store::{Store as _, StoreError};
+use manyhands_core::store::{Store, StoreError};
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::internal::WireQuota;
 use manyhands_proto::{convert, v1};
@@ -56,15 +58,20 @@ impl v1::admin_server::Admin for Admin {
         let by = Access::of(&request)?.key;
         let request = request.into_inner();
         let role = convert::role(&request).map_err(status::wire)?;
+        let group = group(&request.group)?;
+        if group.is_some() && role == Role::Scientist {
+            return Err(Status::invalid_argument("only an invite for workers can have a group"));
+        }
+        let name = group.as_ref().map(ToString::to_string).unwrap_or_default();
         let token = clock::fresh_token().map_err(|error| Status::unavailable(error.to_string()))?;
         let expires_at = match request.expires_at_ms {
             0 => Timestamp(u64::MAX),
             at => clock::engine::from_system(Timestamp(at)),
         };
         let digest = Digest::of(token.as_bytes());
-        let invite = Invite { token: digest, role, uses_left: request.uses_max, expires_at };
+        let invite = Invite { token: digest, role, group, uses_left: request.uses_max, expires_at };
         self.apply(by, Command::Invite(invite), Reply::Invited).await?;
-        Ok(Response::new(v1::InviteReply { token }))
+        Ok(Response::new(v1::InviteReply { token, group: name }))
     }
 
     async fn hosts(&self, request: Request<v1::HostsRequest>) -> RpcResult<v1::HostsReply> {
@@ -94,15 +101,39 @@ impl v1::admin_server::Admin for Admin {
         Ok(Response::new(v1::PardonReply {}))
     }
 
+    async fn approve(&self, request: Request<v1::ApproveRequest>) -> RpcResult<v1::ApproveReply> {
+        let by = Access::of(&request)?.key;
+        self.apply(by, Command::Approve(HostId(request.into_inner().host)), Reply::ACK).await?;
+        Ok(Response::new(v1::ApproveReply {}))
+    }
+
+    async fn set_group(
+        &self,
+        request: Request<v1::SetGroupRequest>,
+    ) -> RpcResult<v1::SetGroupReply> {
+        let by = Access::of(&request)?.key;
+        let request = request.into_inner();
+        let set = SetGroup { host: HostId(request.host), group: group(&request.group)? };
+        self.apply(by, Command::SetGroup(set), Reply::ACK).await?;
+        Ok(Response::new(v1::SetGroupReply {}))
+    }
+
     async fn evidence(
         &self,
         request: Request<v1::EvidenceRequest>,
     ) -> RpcResult<v1::EvidenceReply> {
+        let access = Access::of(&request)?;
         let query = Query::Evidence(HostId(request.into_inner().host));
-        match self.0.query(query).await? {
-            Answer::Evidence(proof) => Ok(Response::new(convert::evidence(proof.map(|row| *row)))),
-            _ => Err(unexpected_reply()),
+        let Answer::Evidence(proof) = self.0.query(query).await? else {
+            return Err(unexpected_reply());
+        };
+        let reply = convert::evidence(proof.map(|row| *row));
+        // It has the digests of a job's manifest and results.
+        if let Some(replica) = reply.first.as_ref().and_then(|statement| statement.replica) {
+            let job = self.0.read(move |store| store.job(JobId(replica.job))).await?;
+            job.iter().try_for_each(|job| access.check(rules::VIEW_GRID, Object::Job(job)))?;
         }
+        Ok(Response::new(reply))
     }
 
     async fn scientists(
@@ -175,9 +206,7 @@ impl v1::admin_server::Admin for Admin {
         };
         let keys = acts.iter().flat_map(|act| [Some(act.by), act.scientist]).flatten();
         let keys: BTreeSet<Key> = keys.collect();
-        let names = self.0.read(move |store| {
-            names(keys, |key| Ok(store.account(&key)?.map(|account| account.name)))
-        });
+        let names = self.0.read(move |store| names(keys, |key| actor_name(store, &key)));
         let names = names.await?;
         let acts = acts.into_iter().map(|act| convert::act(act, &names)).collect();
         Ok(Response::new(v1::ActsReply { acts }))
@@ -198,6 +227,21 @@ impl v1::admin_server::Admin for Admin {
             leases: leases.into_values().map(u64::from).sum(),
         }))
     }
+}
+
+/// An empty name means no group.
+fn group(name: &str) -> Result<Option<HostGroup>, Status> {
+    let group = (!name.is_empty()).then(|| name.parse()).transpose();
+    group.map_err(|error: InvalidGroup| Status::invalid_argument(error.to_string()))
+}
+
+/// How the audit log names a key.
+fn actor_name(store: &dyn Store, key: &Key) -> Result<Option<String>, StoreError> {
+    Ok(match store.account(key)? {
+        Some(account) => Some(account.name),
+        None if *key == RECOVERY_CODE_KEY => Some("recovery code".to_owned()),
+        None => store.host_by_key(key)?.map(|host| format!("host {}", host.id)),
+    })
 }
 
 fn count(number: usize) -> u32 {

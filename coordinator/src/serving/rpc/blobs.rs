@@ -1,5 +1,6 @@
 //! The `Blobs` service: uploads and downloads.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,6 +13,7 @@ use manyhands_site::StatusStream;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::access::Access;
+use super::blob_access::{self, Readers};
 use super::types::{RpcResult, check_length};
 use super::uploads::{Upload, Uploader};
 use crate::shared::{Shared, read_blob, run_blocking, run_transfer, status};
@@ -32,21 +34,27 @@ pub(super) struct BlobService(pub(super) Arc<Shared>);
 #[tonic::async_trait]
 impl v1::blobs_server::Blobs for BlobService {
     async fn missing(&self, request: Request<v1::MissingRequest>) -> RpcResult<v1::MissingReply> {
+        let access = Access::of(&request)?;
         let requested = request.into_inner().digests;
         check_length("digests", requested.len(), MISSING_MAX)?;
         let digests: Result<Vec<_>, _> =
             requested.iter().map(|bytes| convert::digest("digests", bytes)).collect();
         let digests = digests.map_err(status::wire)?;
-        let blobs = self.0.blobs.clone();
+        let (blobs, all) = (self.0.blobs.clone(), digests.clone());
         // The caller can upload these blobs again, so check now whether the bucket has lost any.
         let find_missing = move || blobs.confirm(&digests).and_then(|()| blobs.missing(&digests));
         let missing = run_transfer(self.0.blobs.write_permit(0).await, find_missing).await?;
-        let digests = missing.iter().map(|digest| Bytes::copy_from_slice(&digest.0)).collect();
-        Ok(Response::new(v1::MissingReply { digests }))
+        let missing = BTreeSet::from_iter(missing);
+        // Read afterwards, since a blob gets its readers before it is stored.
+        let readers = Readers::load(&self.0, all.clone()).await?;
+        let is_missing =
+            |it: &&Digest| missing.contains(it) || readers.hides(it, access.grant.caller());
+        let digests = all.iter().filter(is_missing).map(|it| Bytes::copy_from_slice(&it.0));
+        Ok(Response::new(v1::MissingReply { digests: digests.collect() }))
     }
 
     async fn put(&self, request: Request<Streaming<v1::PutChunk>>) -> RpcResult<v1::PutReply> {
-        let key = Access::of(&request)?.key;
+        let access = Access::of(&request)?;
         let from = link::peer(&request)?.addr.ip();
         let (mut chunks, timeout) = (request.into_inner(), self.0.config.limits.request_time);
         let Some(v1::PutChunk { head: Some(head), data }) =
@@ -57,7 +65,8 @@ impl v1::blobs_server::Blobs for BlobService {
             ));
         };
         let digest = convert::digest("head.digest", &head.digest).map_err(status::wire)?;
-        let uploader = Uploader { key, from, is_tab: false };
+        let is_confidential = blob_access::is_confidential(&self.0, &access, head.confidential);
+        let uploader = Uploader { key: access.key, from, is_tab: false, is_confidential };
         let mut upload = Upload::begin(&self.0, uploader, digest, head.size_bytes).await?;
         let mut buffer = vec![data];
         while let Some(chunk) = next_chunk(&mut chunks, timeout).await? {
@@ -73,8 +82,10 @@ impl v1::blobs_server::Blobs for BlobService {
     type GetStream = StatusStream<v1::GetChunk>;
 
     async fn get(&self, request: Request<v1::GetRequest>) -> RpcResult<Self::GetStream> {
+        let access = Access::of(&request)?;
         let v1::GetRequest { digest, offset, length } = request.into_inner();
         let digest = convert::digest("digest", &digest).map_err(status::wire)?;
+        blob_access::check_read(&self.0, &access, digest).await?;
         let chunks = stream_blob(&self.0.blobs, digest, offset, length).await?;
         Ok(Response::new(Box::pin(chunks.map_ok(|data| v1::GetChunk { data }))))
     }

@@ -5,6 +5,7 @@ mod index;
 mod outputs;
 mod plan;
 mod receipt;
+mod recipients;
 mod reuse;
 mod submit;
 mod versions;
@@ -22,9 +23,8 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{JobId, UnitId};
 use manyhands_core::base::limits::STAGES_MAX;
 use manyhands_core::base::time::{Span, Timestamp};
-use manyhands_core::internal::access::Object;
 use manyhands_core::job::raised_limits::RaisedLimits;
-use manyhands_core::query::{Answer, Query, Subject};
+use manyhands_core::query::{Answer, Subject};
 use manyhands_core::store::Store as _;
 use manyhands_proto::v1;
 use manyhands_site::StatusStream;
@@ -131,12 +131,15 @@ impl v1::jobs_server::Jobs for Jobs {
         let access = Access::of(&request)?;
         let v1::ListJobsRequest { before, limit } = request.into_inner();
         let before = (before > 0).then_some(JobId(before));
-        let query = Query::Jobs { submitter: None, before, limit: page_size(limit) };
-        let Answer::Jobs(rows) = self.0.query(query).await? else { return Err(unexpected_reply()) };
+        let limit = page_size(limit);
+        let rows = self.0.read(move |store| {
+            access.grant.caller().list_jobs(store, access.grant.rule(), (None, before), limit)
+        });
+        let rows = rows.await?;
         let leased = self.0.read(|store| leases_by_job(store)).await?;
         let mut jobs = Vec::with_capacity(rows.len());
         let deadline = view::forecast_deadline();
-        for job in rows.into_iter().filter(|job| access.grant.check(Object::Job(job)).is_ok()) {
+        for job in rows {
             let disputes = view::disputes(&self.0, &job).await?;
             jobs.push(v1::Job { disputes, ..view::listed(&self.0, job, &leased, deadline).await? });
         }
@@ -247,5 +250,30 @@ impl v1::jobs_server::Jobs for Jobs {
         let job = access.job(&self.0, JobId(request.into_inner().job)).await?;
         let job = workflow::last_stage(&self.0, job).await?;
         Ok(Response::new(Box::pin(receipt::stream(Arc::clone(&self.0), job.id))))
+    }
+}
+
+#[tonic::async_trait]
+impl v1::confidentiality_server::Confidentiality for Jobs {
+    async fn defaults(&self, _request: Request<v1::DefaultsRequest>) -> RpcResult<v1::JobDefaults> {
+        Ok(Response::new(v1::JobDefaults { confidential: self.0.config.jobs.confidential }))
+    }
+
+    type RecipientsStream = StatusStream<v1::Recipient>;
+
+    async fn recipients(
+        &self,
+        request: Request<v1::GetJobRequest>,
+    ) -> RpcResult<Self::RecipientsStream> {
+        let access = Access::of(&request)?;
+        let job = access.job(&self.0, JobId(request.into_inner().job)).await?;
+        if !job.restrictions.is_confidential {
+            return Err(Status::failed_precondition(format!(
+                "job {} is not confidential: every member can read its inputs, and no list is kept",
+                job.id
+            )));
+        }
+        let stages = workflow::stages(&self.0, job).await?;
+        Ok(Response::new(Box::pin(recipients::stream(Arc::clone(&self.0), &stages))))
     }
 }

@@ -6,6 +6,8 @@ use manyhands_proto::v1;
 use manyhands_swarm::{ExchangeStream, IncomingStream};
 use tonic::{Request, Status, Streaming};
 
+use super::access::Access;
+use super::blob_access;
 use super::types::RpcResult;
 use crate::shared::{Shared, status};
 
@@ -26,6 +28,9 @@ impl v1::peers_server::Peers for PeerService {
                 "peer-to-peer downloads are off on this coordinator",
             ));
         };
-        origin.admit(IncomingStream::read(request).await?).await.map_err(status::origin)?
+        let access = Access::of(&request)?;
+        let opening = IncomingStream::read(request).await?;
+        blob_access::check_read(shared, &access, opening.digest()).await?;
+        origin.admit(opening).await.map_err(status::origin)?
     }
 }

@@ -56,6 +56,12 @@ impl v1::site_server::Site for Site {
         let public = request.into_inner();
         let id = JobId(public.showcase.as_ref().map_or(0, |it| it.job));
         let job = access.job(&self.0, id).await?;
+        if job.restrictions.is_confidential {
+            return Err(Status::failed_precondition(format!(
+                "job {id} is confidential, so its [public] table is not shown; to show it, set \
+                 `confidential = false` in the job file"
+            )));
+        }
         self.0.community.apply(job.id, public).await?;
         Ok(Response::new(v1::DescribeReply {}))
     }

@@ -10,9 +10,10 @@ use manyhands_core::uploads::{Allowance, Allowances, Charge, OverBudget, Untrust
 use manyhands_proto::identity::PublicKey;
 use tonic::Status;
 
+use super::blob_access::record_upload;
 use crate::auth::engine_key;
 use crate::clock;
-use crate::shared::{Shared, UploadBudgets, run_blocking, run_transfer};
+use crate::shared::{Shared, UploadBudgets, run_blocking, run_transfer, status};
 use crate::storage::blobs::{BlobError, Incoming};
 
 /// A charge that is refunded when it is dropped.
@@ -38,19 +39,22 @@ pub(super) struct Uploader {
     pub(super) key: PublicKey,
     pub(super) from: IpAddr,
     pub(super) is_tab: bool,
+    /// Whether the blob is for a confidential job.
+    pub(super) is_confidential: bool,
 }
 
 /// An upload in progress. It is charged only if it completes and the blob is new.
 pub(super) struct Upload {
     incoming: Incoming,
     digest: Digest,
+    uploader: Uploader,
     pending: PendingCharge,
 }
 
 impl Upload {
     pub(super) async fn begin(
         shared: &Shared,
-        Uploader { key, from, is_tab }: Uploader,
+        uploader @ Uploader { key, from, is_tab, .. }: Uploader,
         digest: Digest,
         size_bytes: u64,
     ) -> Result<Self, Status> {
@@ -67,7 +71,7 @@ impl Upload {
             }
             blobs.begin(digest, size_bytes)
         };
-        Ok(Self { incoming: run_blocking(begin).await?, digest, pending })
+        Ok(Self { incoming: run_blocking(begin).await?, digest, uploader, pending })
     }
 
     pub(super) async fn write(mut self, chunks: Vec<Bytes>) -> Result<Self, Status> {
@@ -80,7 +84,11 @@ impl Upload {
 
     /// Verifies and stores the blob.
     pub(super) async fn finish(self, shared: &Shared) -> Result<(), Status> {
-        let (Self { incoming, digest, pending }, blobs) = (self, shared.blobs.clone());
+        let Self { incoming, digest, uploader, pending } = self;
+        incoming.verify().map_err(status::blob)?;
+        record_upload(shared, engine_key(uploader.key), vec![digest], uploader.is_confidential)
+            .await?;
+        let blobs = shared.blobs.clone();
         let permit = blobs.write_permit(incoming.size_bytes()).await;
         run_transfer(permit, move || {
             let is_charged = pending.charge.is_some() && !blobs.contains(&digest);

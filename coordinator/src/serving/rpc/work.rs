@@ -5,6 +5,7 @@ mod demand;
 mod hello;
 mod inputs;
 mod leases;
+mod pending_changes;
 mod personal_data;
 mod remote;
 mod reports;
@@ -30,6 +31,7 @@ use tokio_stream::StreamExt as _;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
+pub(crate) use self::pending_changes::complete_account_changes;
 pub(crate) use self::personal_data::erase as erase_host;
 use self::session::Caller;
 pub(crate) use self::tab::serve_tab;

@@ -71,6 +71,12 @@ impl Incoming {
     /// # Errors
     /// When the size or the digest is not as declared, or the write fails.
     pub fn finish(self) -> Result<(), BlobError> {
+        self.verify()?;
+        self.blobs.backend().store(self.file, self.digest, self.size_bytes)
+    }
+
+    /// Checks that the received bytes have the declared size and digest.
+    pub(crate) fn verify(&self) -> Result<(), BlobError> {
         if self.received != self.size_bytes {
             return Err(self.wrong_size());
         }
@@ -78,7 +84,7 @@ impl Incoming {
         if actual != self.digest {
             return Err(BlobError::Mismatch { declared: self.digest, actual });
         }
-        self.blobs.backend().store(self.file, self.digest, self.size_bytes)
+        Ok(())
     }
 
     /// The declared size.

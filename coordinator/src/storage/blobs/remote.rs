@@ -207,14 +207,20 @@ impl Remote {
     }
 
     /// Stores a presigned upload, and returns whether it had the declared digest. It is copied
-    /// before it is verified, because its URL can still overwrite it.
-    pub(crate) fn finish_put(&self, name: &str) -> Result<bool> {
+    /// before it is verified, because its URL can still overwrite it. `on_verified` runs before the
+    /// blob can be read.
+    pub(crate) fn finish_put(
+        &self,
+        name: &str,
+        on_verified: impl FnOnce(Digest) -> Result<()>,
+    ) -> Result<bool> {
         let upload = self.catalogue.by_name(name)?.filter(|row| row.name.starts_with(UPLOADS));
         let Some(upload) = upload else { return Ok(false) };
         let copy = Object { name: self.begin(BLOBS, upload.digest, upload.bytes)?, ..upload };
         let is_intact = self.bucket.copy(name, &copy.name, copy.bytes)?
             && retry_read(|| self.read(&copy, &mut |_| Ok(())))? == Some(true);
         if is_intact {
+            on_verified(copy.digest)?;
             self.finish(&copy.name, copy.digest)?;
         }
         // Its row stays, so that a sweep also deletes what is written to the URL later.

@@ -1,17 +1,16 @@
 //! The stored encodings of invites, volunteers and scientists' accounts.
 
-use crate::codec::unsigned;
 use manyhands_core::account::Account;
 use manyhands_core::account::invite::{Invite, Role};
 use manyhands_core::account::quota::Quota;
-use manyhands_core::base::id::VolunteerId;
+use manyhands_core::base::id::{HostId, VolunteerId};
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::host::volunteer::Volunteer;
-use manyhands_core::internal::AdminRole;
+use manyhands_core::internal::{AdminRole, FirstCode};
 use manyhands_core::store::StoreError;
 use prost::Message;
 
-use crate::codec::{corrupt, digest, key};
+use crate::codec::{corrupt, digest, group, key, unsigned};
 
 /// An `Invite` without its token.
 #[derive(Clone, PartialEq, Message)]
@@ -25,6 +24,8 @@ pub(crate) struct InviteBody {
     uses_left: u32,
     #[prost(uint64, tag = "4")]
     expires_at: u64,
+    #[prost(string, optional, tag = "5")]
+    group: Option<String>,
 }
 
 /// An `Account` without its key.
@@ -57,7 +58,8 @@ impl From<&Invite> for InviteBody {
             Role::Host { volunteer } => (false, volunteer.clone()),
         };
         let expires_at = invite.expires_at.0;
-        Self { is_scientist, volunteer, uses_left: invite.uses_left, expires_at }
+        let group = invite.group.as_ref().map(ToString::to_string);
+        Self { is_scientist, volunteer, uses_left: invite.uses_left, expires_at, group }
     }
 }
 
@@ -95,6 +97,7 @@ pub(crate) fn invite((token, body): (Vec<u8>, Vec<u8>)) -> Result<Invite, StoreE
     Ok(Invite {
         token: digest(&token)?,
         role: if body.is_scientist { Role::Scientist } else { Role::Host { volunteer } },
+        group: group(body.group)?,
         uses_left: body.uses_left,
         expires_at: Timestamp(body.expires_at),
     })
@@ -115,16 +118,20 @@ pub(crate) fn account((public_key, body): (Vec<u8>, Vec<u8>)) -> Result<Account,
     })
 }
 
-/// `id, name, joined_at, merged_into, link, link_expires_at, recovery`
-type VolunteerColumns = (i64, Option<String>, i64, Option<i64>, Code, Option<i64>, Code);
+/// `id, name, joined_at, merged_into, link, link_expires_at, recovery, first_code_by,
+/// first_code_until`
+type VolunteerColumns = (i64, Option<String>, i64, Number, Code, Number, Code, Number, Number);
+type Number = Option<i64>;
 type Code = Option<Vec<u8>>;
 
 pub(crate) fn volunteer(columns: VolunteerColumns) -> Result<Volunteer, StoreError> {
-    let (id, name, joined_at, merged_into, link, link_expires_at, recovery) = columns;
+    let (id, name, joined_at, merged_into, link, link_expires_at, recovery, by, until) = columns;
     let id_of = |id| unsigned("volunteer id", id).map(VolunteerId);
     let time = |at| unsigned("time of a volunteer", at).map(Timestamp);
     let code = |code: Code| code.as_deref().map(digest).transpose();
+    let by = by.map(|id| unsigned("host id", id).map(HostId)).transpose()?;
     Ok(Volunteer {
+        first_code: by.zip(until.map(time).transpose()?).map(|(by, until)| FirstCode { by, until }),
         merged_into: merged_into.map(id_of).transpose()?,
         link: code(link)?.zip(link_expires_at.map(time).transpose()?),
         recovery: code(recovery)?,

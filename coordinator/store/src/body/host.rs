@@ -14,6 +14,7 @@ use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::store::StoreError;
 use prost::Message;
 
+use super::membership::MembershipBody;
 use crate::codec::{block, block_bytes, corrupt, key, narrow, unit_id, unit_key, unsigned};
 
 /// A `Host` without its id and key.
@@ -66,6 +67,8 @@ pub(crate) struct HostBody {
     errors: Option<ErrorsBody>,
     #[prost(message, optional, tag = "20")]
     linked: Option<LinkedBody>,
+    #[prost(message, optional, tag = "21")]
+    membership: Option<MembershipBody>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -135,6 +138,8 @@ struct CapabilitiesBody {
     version: String,
     #[prost(bool, tag = "7")]
     applies_raised_limits: bool,
+    #[prost(bool, tag = "8")]
+    supports_confidential: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Message)]
@@ -164,6 +169,7 @@ impl From<&Host> for HostBody {
         Self {
             volunteer: host.volunteer.0,
             linked: host.linked.as_deref().map(LinkedBody::from),
+            membership: host.membership.as_deref().map(MembershipBody::from),
             block: block_bytes(host.block),
             nickname: host.nickname.clone(),
             capabilities: CapabilitiesBody::from(&*host.capabilities),
@@ -201,6 +207,7 @@ pub(crate) fn host(columns: Columns) -> Result<Host, StoreError> {
         key: key(&public_key)?,
         volunteer: VolunteerId(body.volunteer),
         linked: body.linked.map(|linked| Box::new(linked.into())),
+        membership: body.membership.map(|it| it.try_into().map(Box::new)).transpose()?,
         block: block(&body.block)?,
         nickname: body.nickname,
         capabilities: Arc::new(body.capabilities.try_into()?),
@@ -327,6 +334,7 @@ impl From<&Capabilities> for CapabilitiesBody {
             os: capabilities.os.clone(),
             version: capabilities.version.clone(),
             applies_raised_limits: capabilities.applies_raised_limits,
+            supports_confidential: capabilities.supports_confidential,
         }
     }
 }
@@ -343,6 +351,7 @@ impl TryFrom<CapabilitiesBody> for Capabilities {
             os: body.os,
             version: body.version,
             applies_raised_limits: body.applies_raised_limits,
+            supports_confidential: body.supports_confidential,
         })
     }
 }

@@ -18,6 +18,7 @@ use manyhands_proto::v1;
 use prost::Message;
 
 use super::raised_limits::RaisedBody;
+use super::restrictions::RestrictionsBody;
 use super::reuse::ReuseBody;
 use super::workflow::WorkflowBody;
 use crate::codec::{corrupt, digest, key, unsigned};
@@ -103,6 +104,8 @@ pub(crate) struct JobBody {
     /// The manifest of a header, which is not in the `manifest` column.
     #[prost(bytes = "vec", optional, tag = "32")]
     header_manifest: Option<Vec<u8>>,
+    #[prost(message, optional, tag = "33")]
+    restrictions: Option<RestrictionsBody>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -205,6 +208,7 @@ impl From<&Job> for JobBody {
             optional_outputs: job.optional_outputs.clone(),
             header_manifest: job.is_header().then(|| job.manifest.0.to_vec()),
             suits_browsers: job.suits_browsers,
+            restrictions: RestrictionsBody::of(&job.restrictions),
             fetched_end: job.expiry.fetched_end.map(|at| at.0),
             announced_for: job.expiry.announced_for.map(|at| at.0),
             workflow: (job.workflow != WorkflowState::default()).then(|| (&job.workflow).into()),
@@ -286,6 +290,7 @@ pub(crate) fn job(columns: Columns) -> Result<Job, StoreError> {
         deleted_at: body.deleted.map(|deleted| Timestamp(deleted.at)),
         held_at: body.held_at.map(Timestamp),
         suits_browsers: body.suits_browsers,
+        restrictions: body.restrictions.unwrap_or_default().decode()?,
         reusing: body
             .reuse_source
             .map(|source| ReuseCursor { source: JobId(source), next: body.reuse_next }),

@@ -7,13 +7,14 @@ use crate::sql::{Queries as _, Result, Sql};
 use crate::transfer::{self, Table};
 
 /// Append only: a database's format is the number of migrations that it has run.
-const MIGRATIONS: [fn(&Postgres) -> Result<()>; 6] = [
+const MIGRATIONS: [fn(&Postgres) -> Result<()>; 7] = [
     |database| database.execute_batch(include_str!("../../migrations/postgres/0001_start.sql")),
     recount::repair_jobs,
     |database| database.execute_batch(include_str!("../../migrations/postgres/0003_keys.sql")),
     |database| database.execute_batch(include_str!("../../migrations/postgres/0004_reuse.sql")),
     |database| database.execute_batch(include_str!("../../migrations/postgres/0005_accounts.sql")),
     |database| database.execute_batch(include_str!("../../migrations/postgres/0006_deletions.sql")),
+    |database| database.execute_batch(include_str!("../../migrations/postgres/0007_access.sql")),
 ];
 
 /// Takes the advisory lock that serialises concurrent migrations. Its key is "MHND" in ASCII.
@@ -67,7 +68,8 @@ impl Postgres {
         Ok(match self.format()? {
             ..4 => transfer::ENGINE.to_vec(),
             4 => transfer::engine_without_accounts(),
-            5.. => transfer::engine(),
+            5 | 6 => transfer::engine_without_access(),
+            7.. => transfer::engine(),
         })
     }
 

@@ -119,7 +119,9 @@ fn validate(loaded: &Loaded, claim: &Claim, cx: &Context<'_>) -> Result<(), Refu
     let job: &Job = rows.job(claim.job);
     host.fits(job).map_err(|misfit| RequirementNotMet { job: job.id, misfit })?;
     // In a job with a quorum, two colluding hosts could self-assign the same unit and decide it.
+    // A host may compute a confidential unit only under a lease, which records that it got it.
     let plan = job.policy.confidence.as_ref().map(Plan::new);
+    let plan = plan.filter(|_| !job.restrictions.is_confidential);
     let plan = plan.ok_or(SelfAssignmentDisabled(claim.job))?;
     if *is_bootstrapping || !host.is_trusted(plan.probation) {
         return Err(HostNotTrusted { host: claim.host, job: claim.job });

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::job::order::Order;
+use crate::job::restrictions::RestrictionKeys;
 use rand_core::Rng;
 
 use crate::api::command::{ReuseMode, Submit};
@@ -67,8 +68,13 @@ impl Creation {
         for manifest in submit.manifest.sources() {
             let source = self.sources.get(&manifest).ok_or(Refusal::UnknownSource(manifest))?;
             if source.submitter != submit.submitter {
-                return Err(Refusal::NotSubmitter(source.id));
+                return Err(match source.restrictions.is_confidential {
+                    true => Refusal::UnknownSource(manifest),
+                    false => Refusal::NotSubmitter(source.id),
+                });
             }
+            let keys = submit.manifest.restrictions();
+            keys.check_source(source.id, &source.restrictions).map_err(Refusal::Restriction)?;
             if source.workflow.deferral.is_some() && submit.manifest.plan().is_none() {
                 return Err(Refusal::UnknownSource(manifest));
             }
@@ -160,8 +166,10 @@ impl Creation {
         let dependencies = manifest.dependencies().clone();
         let jobs = dependencies.list().iter().map(source_id).collect();
         let is_needed = job.reuse.from.is_some() || job.requirement.profile >= profile::PIPELINE;
-        // The stored form of a manifest does not say whether it allows browsers.
-        let manifest = is_needed.then(|| manifest.clone().with_browsers(true));
+        // The stored form of a manifest says nothing about browsers or restrictions.
+        let manifest = is_needed.then(|| {
+            manifest.clone().with_browsers(true).with_restrictions(RestrictionKeys::default())
+        });
         Write::PutLinks(job.id, Arc::new(Links { dependencies, jobs, manifest }))
     }
 }

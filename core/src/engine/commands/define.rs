@@ -10,6 +10,7 @@ use crate::base::limits::{NAME_BYTES_MAX, PATH_BYTES_MAX, READERS_MAX, STAGES_MA
 use crate::engine::state::check;
 use crate::engine::state::context::{Context, Decision};
 use crate::engine::state::rows::Rows;
+use crate::job::restrictions::RestrictionError;
 use crate::job::workflow::{Scope, WorkflowState};
 use crate::job::{Job, JobState};
 use crate::query::header_of;
@@ -126,6 +127,10 @@ fn validate(loaded: &Loaded, workflow: &DefineWorkflow) -> Result<(), Refusal> {
         }
         if job.deleted_at.is_some() {
             return Err(Refusal::Deleted(*id));
+        }
+        let first = loaded.rows.job(workflow.stages[0].0);
+        if job.restrictions.is_confidential != first.restrictions.is_confidential {
+            return Err(Refusal::Restriction(RestrictionError::MixedStages));
         }
         let workflows = job.workflow.member_of.len() as u64;
         check::within(

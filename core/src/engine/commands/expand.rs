@@ -39,7 +39,8 @@ pub(crate) fn load(store: &dyn Store, expand: &Expand) -> Result<Option<Loaded>,
             temporary: job.workflow.temporary.clone(),
             is_read: job.workflow.temporary_until > 0,
         };
-        let submit = Submit { options, ..(**submit).clone() };
+        let manifest = submit.manifest.clone().with_restrictions((&job.restrictions).into());
+        let submit = Submit { manifest, options, ..(**submit).clone() };
         let creation = Creation::load(store, &submit)?;
         new = Some((submit, creation));
     }

@@ -126,13 +126,14 @@ fn expire_lease(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
         return question::expire(rows, id, cx);
     }
     let Some(host) = rows.replica(id).map(|replica| replica.host) else { return };
+    let is_excluded = rows.host(host).may_receive(rows.job(id.unit.job)).is_err();
     let host = rows.host_mut(host);
     // An earlier item of this batch may have ended the unit, and with it the lease.
     let Some(lease) = host.release(id) else { return };
     let is_overdue = lease.deadline_at == lease.hard_deadline_at
         && cx.tracker.is_working(host.id)
         && !host.capabilities.is_browser();
-    let state = record_expiry(host);
+    let state = record_expiry(host, is_excluded);
     cx.effects.abort(host.id, id);
     if let Some(replica) = rows.replica_mut(id) {
         replica.state = state;
@@ -144,10 +145,10 @@ fn expire_lease(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
     advance(rows, id, cx);
 }
 
-/// Counts an expiry against the host, and returns the replica's new state. An inactive host did not
-/// miss its deadline: the engine ended its leases.
-fn record_expiry(host: &mut Host) -> ReplicaState {
-    if !host.is_active() {
+/// Counts an expiry against the host, and returns the replica's new state. A host that is inactive
+/// or has left the job's group did not miss its deadline: the engine ended its lease.
+fn record_expiry(host: &mut Host, is_excluded: bool) -> ReplicaState {
+    if is_excluded || !host.is_active() {
         return ReplicaState::Aborted;
     }
     host.counters.expired = host.counters.expired.saturating_add(1);

@@ -9,6 +9,7 @@ use crate::api::reply::Reply;
 use crate::base::id::JobId;
 use crate::engine::state::context::{Context, Decision};
 use crate::internal::QuotaExceeded;
+use crate::job::restrictions::RestrictionError;
 use crate::job::{Job, JobState, ReuseCursor};
 use crate::store::{Store, StoreError, Write};
 
@@ -70,6 +71,9 @@ fn validate(loaded: &Loaded, extend: &Extend) -> Result<(), Refusal> {
         if let Some(cursor) = job.reusing.filter(|cursor| cursor.source != source.id) {
             return Err(Refusal::StillCopying { job: job.id, from: cursor.source });
         }
+    }
+    if !extend.submit.manifest.restrictions().resolve().may_reuse(&source.restrictions) {
+        return Err(Refusal::Restriction(RestrictionError::Reuse(source.id)));
     }
     if source.workflow.is_dependent || !extend.submit.manifest.dependencies().is_empty() {
         return Err(Refusal::DependentReuse);

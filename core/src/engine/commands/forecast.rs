@@ -116,7 +116,7 @@ fn load_pool(
     let may_be_stuck = !has_unstarted && job.counts.open > 0 && !cx.tracker.has_leases(job.id);
     let mut pool = HostPool::default();
     let reads_min = cx.tracker.connected().take(CONNECTED_MIN).count();
-    for (reads, id) in cx.tracker.roster().enumerate() {
+    for (reads, id) in cx.tracker.roster_for(job).enumerate() {
         if reads >= reads_min && !may_be_stuck && pool.healthy.count() >= votes_needed(job) {
             break;
         }
@@ -153,14 +153,23 @@ impl HostPool {
     fn host_wait(&self, job: &Job) -> Option<Wait> {
         let joined = self.parties.count();
         let needed = votes_needed(job);
+        let small_group = job.restrictions.group.clone().map(|group| Wait::Group {
+            group,
+            hosts: self.host_count,
+            needed,
+            joined,
+        });
         if self.host_count == 0 {
-            return Some(Wait::NoHost);
+            return small_group.or(Some(Wait::NoHost));
         }
         if let Some(misfit) = self.misfit.filter(|_| self.capable.is_empty()) {
             return Some(Wait::Misfit(misfit));
         }
         if joined < needed {
-            return Some(self.shared_network().unwrap_or(Wait::Volunteers { needed, joined }));
+            return self
+                .shared_network()
+                .or(small_group)
+                .or(Some(Wait::Volunteers { needed, joined }));
         }
         (self.working.count() == 0).then(|| self.unavailable())
     }

@@ -22,7 +22,7 @@ pub(crate) struct Loaded {
     host: Option<HostId>,
     /// The volunteers of the host's account, if it has no other host that is not erased.
     volunteers: Vec<Volunteer>,
-    /// The account's other hosts, if this one is suspended or revoked.
+    /// The account's other hosts, if this one is penalised.
     siblings: Vec<HostId>,
     /// One batch of the audits assigned to the host. Any others are reassigned when they time out.
     audits: Vec<UnitId>,
@@ -37,7 +37,7 @@ pub(crate) fn load(store: &dyn Store, forget: Forget) -> Result<Loaded, StoreErr
     let volunteer = host.owner();
     let is_forgotten = host.is_forgotten();
     let merged = host.linked.as_ref().map_or_else(|| vec![volunteer], |it| it.volunteers.clone());
-    let is_blocked = !host.is_active();
+    let is_penalised = host.is_penalised();
     loaded.rows.add_host(host);
     if is_forgotten {
         return Ok(loaded);
@@ -46,7 +46,7 @@ pub(crate) fn load(store: &dyn Store, forget: Forget) -> Result<Loaded, StoreErr
         for volunteer in merged {
             loaded.volunteers.extend(store.volunteer(volunteer)?);
         }
-    } else if is_blocked {
+    } else if is_penalised {
         loaded.siblings = store.hosts_of(volunteer, LINKED_MAX + 1)?;
         loaded.siblings.retain(|other| *other != id);
         loaded.siblings.iter().try_for_each(|other| loaded.rows.load_host(store, *other))?;
@@ -65,7 +65,7 @@ pub(crate) fn decide(loaded: Loaded, forget: Forget, cx: &mut Context<'_>) -> De
     if rows.host(host).is_forgotten() {
         return Decision::reply_only(Reply::Forgotten { host, is_new: false });
     }
-    // The account must not replace a blocked host by erasing it.
+    // The account must not replace a penalised host by erasing it.
     let until = match rows.host(host).state {
         HostState::Suspended { until: Some(until), .. } => until,
         HostState::Suspended { .. } | HostState::Active => {
@@ -76,6 +76,7 @@ pub(crate) fn decide(loaded: Loaded, forget: Forget, cx: &mut Context<'_>) -> De
         let linked = rows.host_mut(sibling).linked_mut();
         linked.locked_until = linked.locked_until.max(until);
     }
+    let keeps_recovery = !rows.host(host).is_penalised();
     rows.host_mut(host).forget(cx.now);
     if !rows.host(host).leases.is_empty() {
         cx.effects.expire_at(cx.now);
@@ -90,15 +91,18 @@ pub(crate) fn decide(loaded: Loaded, forget: Forget, cx: &mut Context<'_>) -> De
         question::cancel_pending(&mut rows, unit, |question, _| question.host == host, cx);
     }
     let mut writes = rows.into_writes();
-    writes.extend(volunteers.into_iter().flat_map(anonymise));
+    writes.extend(volunteers.into_iter().flat_map(|it| anonymise(it, keeps_recovery)));
     Decision { reply: Reply::Forgotten { host, is_new: true }, writes }
 }
 
 /// Removes a volunteer's personal data. Invites that carry the name are deleted too: they would
 /// restore it, or let the same person join as a different volunteer.
-fn anonymise(mut volunteer: Volunteer) -> Vec<Write> {
-    let name = volunteer.name.take();
-    (volunteer.joined_at, volunteer.link, volunteer.recovery) = (Timestamp(0), None, None);
+///
+/// The recovery code can stay, because a thief may be the one who erases the last host.
+fn anonymise(volunteer: Volunteer, keeps_recovery: bool) -> Vec<Write> {
+    let Volunteer { id, name, merged_into, recovery, .. } = volunteer;
+    let recovery = recovery.filter(|_| keeps_recovery && name.is_none());
+    let anonymous = Volunteer { merged_into, recovery, ..Volunteer::new(id, None, Timestamp(0)) };
     let drop_invites = name.map(|volunteer| Write::DropInvites { volunteer });
-    drop_invites.into_iter().chain([Write::PutVolunteer(volunteer)]).collect()
+    drop_invites.into_iter().chain([Write::PutVolunteer(anonymous)]).collect()
 }

@@ -1,8 +1,9 @@
-//! Reinstates a suspended or revoked host, for example after a hardware repair or a wrong verdict.
+//! Reinstates a suspended, revoked or removed host, such as after a repair or a wrong verdict.
 //!
 //! A pardon does not restore trust: a host that was suspended returns on probation. It regains the
 //! revoked credit only for results that other hosts confirm.
 
+use crate::api::account_change::AccountError;
 use crate::api::command::Pardon;
 use crate::api::refusal::Refusal;
 use crate::api::reply::Reply;
@@ -30,6 +31,9 @@ pub(crate) fn decide(mut rows: Rows, pardon: Pardon, cx: &mut Context<'_>) -> De
     let host = rows.host_mut(host);
     host.pardoned = Some(Box::new(Decided { at: cx.now, reason }));
     host.revoked = None;
+    if host.is_removed() && !host.has_left(cx.now) {
+        host.change_membership(|membership| membership.pending = None);
+    }
     if let Some(linked) = &mut host.linked {
         (linked.banned, linked.locked_until) = (Vec::new(), Timestamp(0));
     }
@@ -44,5 +48,8 @@ fn validate(rows: &Rows, host: HostId, reason: &str) -> Result<(), Refusal> {
     let row = rows.get_host(host).ok_or(Refusal::UnknownHost(host))?;
     check::not_erased(row)?;
     let is_locked = row.linked.as_ref().is_some_and(|linked| linked.locked_until > Timestamp(0));
+    if row.awaits_approval() && row.revoked.is_none() && !row.is_removed() {
+        return Err(Refusal::Account(AccountError::AwaitsApproval(host)));
+    }
     if row.is_active() && !is_locked { Err(Refusal::NotSuspended(host)) } else { Ok(()) }
 }

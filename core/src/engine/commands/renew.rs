@@ -69,7 +69,7 @@ fn renew_lease(
     check::active(host, cx.now)?;
     let held_until = host.lease(replica).map(|lease| lease.hard_deadline_at);
     let hard_deadline_at = held_until.map_or_else(|| check_revivable(rows, host, replica), Ok)?;
-    if hard_deadline_at <= cx.now {
+    if hard_deadline_at <= cx.now || host.may_receive(rows.job(replica.unit.job)).is_err() {
         return Err(Refusal::LeaseExpired(replica));
     }
     check::within("progress_ppm", progress_ppm.into(), 0, PROGRESS_PPM_MAX)?;

@@ -4,7 +4,7 @@ use crate::api::command::{Outcome, ReplicaReport, Report, Signed};
 use crate::api::refusal::Refusal;
 use crate::api::reply::{Reply, Reported};
 use crate::base::counter;
-use crate::base::id::{HostId, JobId, ReplicaId};
+use crate::base::id::{HostId, ReplicaId, UnitId};
 use crate::base::limits::BATCH_MAX;
 use crate::engine::state::context::{Context, Decision};
 use crate::engine::state::rows::Rows;
@@ -57,6 +57,7 @@ fn report_one(
     let id = item.replica;
     check::active(rows.host(host), cx.now)?;
     let unit = rows.unit(id.unit).ok_or(Refusal::UnknownLease(id))?;
+    rows.host(host).may_receive(rows.job(id.unit.job)).or(Err(Refusal::LeaseExpired(id)))?;
     equivocation::check_manifest(rows, id, item.signed.as_deref())?;
     if is_dispute_question(id) {
         return question::report(rows, host, item, cx);
@@ -119,9 +120,10 @@ fn end_lease(
 ) {
     let failure = classify_failure(rows, id, &outcome);
     let Some(host) = rows.replica(id).map(|replica| replica.host) else { return };
+    let is_confidential = rows.job(id.unit.job).restrictions.is_confidential;
     let host = rows.host_mut(host);
     let was_expired = host.release(id).is_none();
-    update_host_errors(host, id.unit.job, &outcome, cx);
+    update_host_errors(host, id.unit, is_confidential, &outcome, cx);
     let Some(replica) = rows.replica_mut(id) else { return };
     replica.state = replica_state(outcome);
     if replica.is_lost() {
@@ -151,11 +153,22 @@ fn classify_failure(rows: &Rows, id: ReplicaId, outcome: &Outcome) -> Option<Fai
 }
 
 /// Extends the host's backoff in the job after a host error, and resets it after a result.
-fn update_host_errors(host: &mut Host, job: JobId, outcome: &Outcome, cx: &mut Context<'_>) {
+fn update_host_errors(
+    host: &mut Host,
+    unit: UnitId,
+    is_confidential: bool,
+    outcome: &Outcome,
+    cx: &mut Context<'_>,
+) {
+    let job = unit.job;
     match outcome {
         Outcome::HostError { message } => {
             host.counters.error = host.counters.error.saturating_add(1);
             let pauses = Pauses { base: cx.settings.backoff_base, max: cx.settings.backoff_max };
+            // A host's last error is shown with other jobs, and to every administrator.
+            let hint =
+                || format!("an error in a confidential job; see `manyhands why unit {unit}`");
+            let message = if is_confidential { &hint() } else { message };
             let errors = HostErrors::with_error(host.errors.take(), job, message, &pauses, cx.now);
             host.errors = Some(Box::new(errors));
         }

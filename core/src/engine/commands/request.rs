@@ -22,7 +22,7 @@ use crate::host::Host;
 use crate::host::lease::Lease;
 use crate::internal::CheckKind;
 use crate::schedule::host_tracker::PREFETCH;
-use crate::store::{Store, StoreError};
+use crate::store::{Store, StoreError, Write};
 use crate::unit::replica::{Replica, ReplicaState};
 use crate::unit::resume::resume;
 
@@ -120,6 +120,10 @@ pub(crate) fn decide(loaded: Loaded, request: Request, cx: &mut Context<'_>) -> 
     }
     let mut leased = Leased::default();
     for unit in questions {
+        if rows.host(request.host).may_receive(rows.job(unit.job)).is_err() {
+            question::cancel_pending(&mut rows, unit, |it, _| it.host == request.host, cx);
+            continue;
+        }
         let grant = question::lease(&mut rows, unit, request.host, cx);
         add_grants(&mut leased, unit.job, &rows, grant);
     }
@@ -150,7 +154,16 @@ pub(crate) fn decide(loaded: Loaded, request: Request, cx: &mut Context<'_>) -> 
     if is_stale || leased.idle.is_none() {
         rows.host_mut(request.host).seen_at = cx.now;
     }
-    Decision { reply: Reply::Leased(leased), writes: rows.into_writes() }
+    let recipients = recipients(&rows, &leased, request.host, cx.now);
+    let writes = rows.into_writes().into_iter().chain(recipients).collect();
+    Decision { reply: Reply::Leased(leased), writes }
+}
+
+/// Records which units of confidential jobs the host gets.
+fn recipients(rows: &Rows, leased: &Leased, host: HostId, at: Timestamp) -> Vec<Write> {
+    let units = leased.leases.iter().map(|grant| grant.replica.unit);
+    let confidential = units.filter(|unit| rows.job(unit.job).restrictions.is_confidential);
+    confidential.map(|unit| Write::AddRecipient { unit, host, at }).collect()
 }
 
 /// Records the host's idle slots and refill threshold. Returns whether its queue is full.

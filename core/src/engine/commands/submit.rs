@@ -15,6 +15,7 @@ use crate::engine::state::rows::Rows;
 use crate::engine::work::draw::RECENTLY_SEEN;
 use crate::internal::QuotaExceeded;
 use crate::job::Job;
+use crate::job::restrictions::RestrictionError;
 use crate::job::result_index::ReuseState;
 use crate::store::{Store, StoreError};
 use crate::trust::Plan;
@@ -48,13 +49,16 @@ pub(crate) fn load(
         account.as_ref().is_some_and(|it| it.quota().stored_bytes_max.is_some());
     let creation = Creation::load(store, submit)?;
     let existing = store.job_of(&submit.submitter, &submit.digest)?;
-    let existing = existing
-        .filter(|job| submit.options.reuse != ReuseMode::Fresh && creation.has_sources_of(job));
+    let existing = existing.filter(|job| {
+        submit.options.reuse != ReuseMode::Fresh
+            && creation.has_sources_of(job)
+            && job.restrictions == submit.manifest.restrictions().resolve()
+    });
     let expansion = existing.as_ref().and_then(|job| job.workflow.deferral.as_ref()?.expansion);
     let closed = existing.as_ref().filter(|_| !submit.manifest.allows_browsers());
     Ok(Loaded {
         to_close: closed.map_or(Ok(Vec::new()), |job| open_to_browsers(store, job.id))?,
-        parties: if needed == 0 { Parties::default() } else { load_parties(store, needed, cx)? },
+        parties: if needed == 0 { Parties::default() } else { load_parties(store, submit, cx)? },
         account,
         existing,
         submitter_open_jobs: open.iter().filter(|job| job.submitter == submit.submitter).count(),
@@ -86,7 +90,12 @@ pub(crate) fn decide(loaded: &Loaded, submit: &Submit, cx: &mut Context<'_>) -> 
     let present = loaded.parties.count();
     if present < needed {
         let volunteers = loaded.parties.volunteers();
-        return Decision::refuse(Refusal::TooFewVolunteers { needed, present, volunteers });
+        return Decision::refuse(match submit.manifest.restrictions().resolve().group {
+            Some(group) => {
+                Refusal::Restriction(RestrictionError::SmallGroup { group, needed, present })
+            }
+            None => Refusal::TooFewVolunteers { needed, present, volunteers },
+        });
     }
     if let Err(refusal) = loaded.creation.check(submit) {
         return Decision::refuse(refusal);
@@ -169,11 +178,18 @@ fn parties_needed(submit: &Submit) -> usize {
     confidence.map_or(0, |confidence| Plan::new(&confidence).lead.into())
 }
 
-/// Collects up to `limit` parties that have a recently seen worker.
-fn load_parties(store: &dyn Store, limit: usize, cx: &Context<'_>) -> Result<Parties, StoreError> {
+/// Collects the parties that have a recently seen worker for the job, up to the number it needs.
+fn load_parties(
+    store: &dyn Store,
+    submit: &Submit,
+    cx: &Context<'_>,
+) -> Result<Parties, StoreError> {
+    let limit = parties_needed(submit);
+    let job = submit.row(JobId(0), cx.now);
     let mut parties = Parties::default();
-    for id in cx.tracker.roster() {
-        let Some(host) = store.host(id)? else { continue };
+    for id in cx.tracker.roster_for(&job) {
+        let host = store.host(id)?.filter(|host| host.may_receive(&job).is_ok());
+        let Some(host) = host else { continue };
         let is_seen = cx.tracker.is_working(id) || cx.now.since(host.seen_at) <= RECENTLY_SEEN;
         if is_seen && host.is_active() && !host.capabilities.is_browser() {
             parties.add(&host);

@@ -52,12 +52,12 @@ impl Owner {
         copies.max_by_key(|linked| linked.banned.len()).cloned()
     }
 
-    /// Checks that no host is blocked, since a new key must not replace such a host.
+    /// Checks that no host is penalised, since a new key must not replace such a host.
     pub(crate) fn check_unblocked(&self, now: Timestamp) -> Result<(), Refusal> {
         // A pardon of any host unlocks the account.
         let has_lock = |host: &Host| host.linked.as_ref().is_some_and(|it| it.locked_until > now);
-        let is_locked = self.hosts.iter().all(has_lock);
-        match is_locked || !self.hosts.iter().all(Host::is_active) {
+        let is_locked = !self.hosts.is_empty() && self.hosts.iter().all(has_lock);
+        match is_locked || self.hosts.iter().any(Host::is_penalised) {
             true => Err(Refusal::Link(LinkError::Blocked)),
             false => Ok(()),
         }

@@ -163,8 +163,10 @@ pub(crate) fn candidates(
     }
     // Most rows may belong to closed tabs and finished cluster pilot jobs.
     let is_sample = hosts_total > CANDIDATES as u64;
-    if is_sample && !others.iter().any(|host| may_audit(host, rows.job(job), cx)) {
-        others = connected_sample(store, cx)?;
+    let row = rows.job(job);
+    let has_auditor = others.iter().any(|host| may_audit(host, row, cx));
+    if is_sample && (!has_auditor || row.restrictions.group.is_some()) {
+        others = connected_sample(store, row, cx)?;
     }
     for host in others {
         sample.others.push(host.id);
@@ -174,9 +176,13 @@ pub(crate) fn candidates(
     Ok(sample)
 }
 
-/// A uniform sample of the working hosts.
-fn connected_sample(store: &dyn Store, cx: &mut Context<'_>) -> Result<Vec<Host>, StoreError> {
-    let working: Vec<HostId> = cx.tracker.working().collect();
+/// A uniform sample of the working hosts, within the job's group.
+fn connected_sample(
+    store: &dyn Store,
+    job: &Job,
+    cx: &mut Context<'_>,
+) -> Result<Vec<Host>, StoreError> {
+    let working: Vec<HostId> = cx.tracker.working_for(job).collect();
     let from = usize::try_from(below(working.len() as u64, cx.rng)).unwrap_or(0);
     let sample = working.iter().cycle().skip(from).take(CANDIDATES.min(working.len()));
     sample.filter_map(|host| store.host(*host).transpose()).collect()
@@ -192,18 +198,32 @@ pub(crate) fn is_bootstrapping(
     let plan = Plan::new(confidence);
     let parties_min = plan.trusted_parties_min() as usize;
     let seen_since = cx.now.minus(RECENTLY_SEEN);
-    if cx.tracker.has_many_absent() {
-        // Try the working hosts first: the store query would scan all departed trusted hosts.
+    let has_enough = |hosts: &mut dyn Iterator<Item = HostId>| -> Result<bool, StoreError> {
         let mut parties = Parties::default();
-        for id in cx.tracker.working().take(parties_min * CANDIDATES) {
-            let is_trusted = |it: &&Host| it.is_trusted(plan.probation) && it.seen_at >= seen_since;
+        for id in hosts {
+            let is_trusted = |it: &&Host| {
+                it.is_trusted(plan.probation)
+                    && it.seen_at >= seen_since
+                    && it.may_receive(job).is_ok()
+            };
             store.host(id)?.iter().filter(is_trusted).for_each(|host| parties.add(host));
             if parties.count() >= parties_min {
-                return Ok(false);
+                return Ok(true);
             }
         }
+        Ok(false)
+    };
+    // Try the working hosts first: the store query would scan all departed trusted hosts.
+    if cx.tracker.has_many_absent()
+        && has_enough(&mut cx.tracker.working_for(job).take(parties_min * CANDIDATES))?
+    {
+        return Ok(false);
     }
-    Ok(store.trusted_party_count(plan.probation, seen_since, parties_min)? < parties_min)
+    if store.trusted_party_count(plan.probation, seen_since, parties_min)? < parties_min {
+        return Ok(true);
+    }
+    // Trusted hosts that may not receive the job cannot audit it.
+    Ok(!job.restrictions.is_empty() && !has_enough(&mut cx.tracker.roster_for(job))?)
 }
 
 /// Performs the loaded draws.

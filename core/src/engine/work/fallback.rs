@@ -112,7 +112,7 @@ impl Voters<'_> {
                     && cx.tracker.availability(*host).can_end(run, policy.deadline_ms, is_step)
             })
         };
-        for id in cx.tracker.working().filter(can_finish).take(RELIABLE_MAX) {
+        for id in cx.tracker.working_for(self.job).filter(can_finish).take(RELIABLE_MAX) {
             let host = self.store.host(id)?;
             host.iter()
                 .filter(|it| self.can_vote(it) && self.is_available(it, cx))
@@ -155,7 +155,7 @@ impl Voters<'_> {
         cx: &Context<'_>,
         mut is_done: impl FnMut(&Host) -> bool,
     ) -> Result<(), StoreError> {
-        for id in cx.tracker.roster() {
+        for id in cx.tracker.roster_for(self.job) {
             let voter = self.store.host(id)?.filter(|host| self.can_vote(host));
             // No decision waits for a browser tab that is closed or paused.
             let is_awaited = |it: &Host| !it.capabilities.is_browser() || cx.tracker.is_working(id);

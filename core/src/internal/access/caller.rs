@@ -4,8 +4,9 @@ use super::kinds::{Kinds, Rule};
 use super::rules;
 use crate::account::Account;
 use crate::api::refusal::Refusal;
-use crate::base::id::VolunteerId;
+use crate::base::id::{JobId, VolunteerId};
 use crate::base::key::Key;
+use crate::base::limits::PAGE_MAX;
 use crate::base::time::Timestamp;
 use crate::host::Host;
 use crate::internal::AdminRole;
@@ -31,13 +32,35 @@ pub enum Object<'a> {
     Job(&'a Job),
     /// A job whose results are published on the site.
     PublishedJob(&'a Job),
-    /// A volunteer's account, or one of its computers.
-    Account(VolunteerId),
+    /// One of a volunteer's computers.
+    Computer {
+        /// The computer.
+        host: &'a Host,
+        /// Whether the operator manages its account. Each computer then controls only itself.
+        is_managed: bool,
+    },
+    /// A blob.
+    Blob {
+        /// The keys to which it is restricted, or none if it is open to all members.
+        readers: &'a [Key],
+        /// Whether a lease of the caller needs it.
+        is_leased: bool,
+    },
     /// A unit or one of its blobs.
     Unit {
         /// Whether the caller holds a lease on it.
         is_leased: bool,
     },
+}
+
+impl Object<'_> {
+    fn is_confidential(self) -> bool {
+        match self {
+            Self::Job(job) | Self::PublishedJob(job) => job.restrictions.is_confidential,
+            Self::Blob { readers, .. } => !readers.is_empty(),
+            Self::Computer { .. } | Self::Unit { .. } => false,
+        }
+    }
 }
 
 /// Why a request is denied. The message is shown to the caller.
@@ -94,6 +117,12 @@ impl Caller {
         Ok(caller)
     }
 
+    /// Makes this the caller who knows an account's recovery code, and has no key.
+    #[must_use]
+    pub fn with_recovery_code(self, account: VolunteerId) -> Self {
+        Self { account: Some(account), ..self }
+    }
+
     fn add(&mut self, kinds: Kinds) {
         self.kinds = self.kinds.or(kinds);
     }
@@ -104,7 +133,7 @@ impl Caller {
 
     fn add_host(&mut self, host: &Host, now: Timestamp) {
         self.blocked = Refusal::of_host(host, now);
-        if host.is_forgotten() || host.revoked.is_some() {
+        if host.has_left(now) {
             return;
         }
         self.account = Some(host.owner());
@@ -164,17 +193,48 @@ impl Caller {
     /// Checks a rule for one object.
     ///
     /// # Errors
-    /// The rule does not allow it.
+    /// The rule does not allow it. A confidential job is then said not to exist.
     pub fn check(&self, rule: &Rule, object: Object<'_>) -> Result<(), Denial> {
-        if rule.allowed.intersects(self.kinds.or(self.relation(object))) {
+        let kinds = self.kinds.or(self.relation(object));
+        let is_hidden = object.is_confidential() && !kinds.intersects(Kinds::ENTITLED);
+        if rule.allowed.intersects(kinds) && !is_hidden {
             return Ok(());
         }
         Err(match object {
-            Object::Job(job) | Object::PublishedJob(job) => {
-                Denial::Refused(Refusal::NotSubmitter(job.id))
+            Object::Job(job) | Object::PublishedJob(job) => Denial::Refused(match is_hidden {
+                true => Refusal::UnknownJob(job.id),
+                false => Refusal::NotSubmitter(job.id),
+            }),
+            Object::Computer { .. } | Object::Blob { .. } | Object::Unit { .. } => {
+                Denial::Forbidden(rule.action)
             }
-            Object::Account(_) | Object::Unit { .. } => Denial::Forbidden(rule.action),
         })
+    }
+
+    /// Like [`Store::jobs`], without the jobs for which `rule` does not allow the caller.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub fn list_jobs(
+        &self,
+        store: &dyn Store,
+        rule: &Rule,
+        (submitter, mut before): (Option<Key>, Option<JobId>),
+        limit: usize,
+    ) -> Result<Vec<Job>, StoreError> {
+        let mut jobs = Vec::new();
+        let mut page_size = limit;
+        while jobs.len() < limit {
+            let page = store.jobs(submitter.as_ref(), before, page_size)?;
+            before = page.get(page_size - 1).map(|last| last.id);
+            jobs.extend(page.into_iter().filter(|job| self.check(rule, Object::Job(job)).is_ok()));
+            if before.is_none() {
+                break;
+            }
+            page_size = PAGE_MAX;
+        }
+        jobs.truncate(limit);
+        Ok(jobs)
     }
 
     /// The kinds that the caller has for this object alone.
@@ -183,13 +243,18 @@ impl Caller {
         let submitter = |job: &Job| {
             Kinds::SUBMITTER.when(has(Kinds::SCIENTIST) && self.key == Some(job.submitter))
         };
+        let holder =
+            |is_leased| Kinds::LEASE_HOLDER.when(is_leased && has(Kinds::HOST.or(Kinds::TAB)));
         match object {
             Object::Job(job) => submitter(job),
             Object::PublishedJob(job) => submitter(job).or(Kinds::PUBLIC.when(has(Kinds::VISITOR))),
-            Object::Account(id) => Kinds::ACCOUNT_OWNER.when(self.account == Some(id)),
-            Object::Unit { is_leased } => {
-                Kinds::LEASE_HOLDER.when(is_leased && has(Kinds::HOST.or(Kinds::TAB)))
-            }
+            Object::Computer { host, is_managed } => Kinds::ACCOUNT_OWNER.when(
+                self.account == Some(host.owner()) && (!is_managed || self.key == Some(host.key)),
+            ),
+            Object::Blob { readers, is_leased } => Kinds::READER
+                .when(self.key.is_some_and(|key| readers.contains(&key)))
+                .or(holder(is_leased)),
+            Object::Unit { is_leased } => holder(is_leased),
         }
     }
 

@@ -17,7 +17,7 @@ impl Kinds {
     pub const TAB: Self = Self(1 << 2);
     /// A worker that may get work.
     pub const HOST: Self = Self(1 << 3);
-    /// A worker that gets no work for now, but whose owner still has it.
+    /// A worker that is suspended, awaits approval, or was removed in a way that can be undone.
     pub const SUSPENDED_HOST: Self = Self(1 << 4);
     /// A scientist who is not revoked.
     pub const SCIENTIST: Self = Self(1 << 5);
@@ -40,6 +40,13 @@ impl Kinds {
     pub const LEASE_HOLDER: Self = Self(1 << 12);
     /// A visitor, if the job's results are published.
     pub const PUBLIC: Self = Self(1 << 13);
+
+    /// A caller who uploaded a blob, or submitted the job that wrote it.
+    pub const READER: Self = Self(1 << 14);
+
+    /// The only callers to whom a rule applies if its object is confidential.
+    pub const ENTITLED: Self =
+        Self::SUBMITTER.or(Self::READER).or(Self::LEASE_HOLDER).or(Self::OPERATOR);
 
     /// The callers that were admitted to the grid.
     pub const MEMBER: Self = Self::HOST.or(Self::SCIENTIST);

@@ -34,7 +34,7 @@ rules! {
         "Site/About", "Site/Picture",
         "GET /", "GET /join", "GET /news", "GET /news.xml", "GET /counters", "GET /counters.json",
         "GET /files/{name}", "GET /live", "GET /volunteers", "GET /volunteers/{volunteer}",
-        "GET /teams", "GET /stats/{name}",
+        "GET /teams", "GET /stats", "GET /stats/", "GET /stats/{name}",
         "GET /compute", "GET /compute/socket", "GET /compute/{version}/{name}",
     ];
     SEE_JOB: "see a job's name, progress and public description", VISITOR, [
@@ -66,7 +66,7 @@ rules! {
     ];
     SUBMIT: "submit a job", SCIENTIST, [
         "Plans/Submit", "Jobs/Submit", "Jobs/Extend", "Jobs/SubmitWithoutBrowsers",
-        "GET /submit", "POST /submit",
+        "Confidentiality/Defaults", "GET /submit", "POST /submit",
     ];
     OWN_JOB: "use a job in another job or workflow, describe it and publish it", SUBMITTER, [
         "Jobs/DefineWorkflow", "Site/Describe",
@@ -81,6 +81,9 @@ rules! {
     MANAGE_JOB: "hold, cancel, retry and delete a job", SUBMITTER | OPERATOR, [
         "Jobs/Adjust", "Jobs/Cancel", "Jobs/Retry", "Jobs/Delete", "POST /jobs/{job}",
     ];
+    TRACE_JOB: "list the hosts that received a job's inputs", SUBMITTER | OPERATOR, [
+        "Confidentiality/Recipients",
+    ];
     VIEW_GRID: "see hosts, scientists, invites, disputes and the audit log", VIEWER, [
         "Admin/Hosts", "Admin/Evidence", "Admin/Status", "Admin/Scientists", "Admin/Invites",
         "Admin/Acts",
@@ -88,7 +91,8 @@ rules! {
         "GET /operate/hosts/{host}", "GET /operate/scientists", "GET /operate/scientists/{key}",
         "GET /operate/invites", "GET /operate/disputes", "GET /operate/log",
     ];
-    OPERATE: "invite, revoke, pardon, set quotas, pause the grid and remove names", OPERATOR, [
+    OPERATE: "manage invites, hosts, groups, quotas and names, and pause the grid", OPERATOR, [
+        "Admin/Approve", "Admin/SetGroup",
         "Admin/Invite", "Admin/Pardon", "Admin/Allot", "Admin/Revoke", "Admin/Pause",
         "POST /operate", "POST /operate/hosts/{host}", "POST /operate/scientists/{key}",
         "POST /operate/invites", "POST /operate/invites/{invite}",

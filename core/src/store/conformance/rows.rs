@@ -64,6 +64,7 @@ pub fn key(number: u64) -> Key {
 #[must_use]
 pub fn job(id: u64) -> Job {
     Job {
+        restrictions: Default::default(),
         id: JobId(id),
         manifest: digest(id),
         submitter: key(1_000),
@@ -307,12 +308,14 @@ pub fn host(id: u64, deadlines: &[u64]) -> Host {
         progress_ppm: 999_999,
     };
     Host {
+        membership: None,
         id: HostId(id),
         key: key(id),
         volunteer: VolunteerId(id + 100),
         block: Some(AddressBlock::V6([0x20, 0x01, 0x0d, 0xb8, 0, id.to_le_bytes()[0]])),
         nickname: format!("höst-{id}"),
         capabilities: Arc::new(Capabilities {
+            supports_confidential: false,
             slots: u16::MAX,
             memory_bytes: 1 << 36,
             profiles: BTreeSet::from([1, 70_000]),
@@ -397,6 +400,7 @@ pub fn volunteer(id: u64, name: Option<&str>) -> Volunteer {
 #[must_use]
 pub fn invites() -> Vec<Invite> {
     let invite = |number, role| Invite {
+        group: None,
         token: digest(number),
         role,
         uses_left: u32::MAX,

@@ -88,7 +88,7 @@ impl Reason {
             Self::DiskBudget => ("disk-budget", "the daily disk write budget to reset"),
             Self::NoWork => ("no-work", "work"),
             Self::Away => ("coordinator-away", "the coordinator"),
-            Self::Refused => ("refused", "this host's suspension to end"),
+            Self::Refused => ("refused", "the project to admit this host"),
             Self::Fetching => ("fetching", "downloads"),
             Self::Finishing => ("finishing", "the worker to shut down"),
             Self::Asleep => ("asleep", "the machine to wake up"),

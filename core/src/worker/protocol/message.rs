@@ -122,6 +122,8 @@ pub struct JobDescription {
     pub signature: Vec<u8>,
     /// The submitter's name, for display.
     pub submitter_name: String,
+    /// Whether its files must not reach peers, and its units need a lease.
+    pub is_confidential: bool,
 }
 
 /// A lease as a worker receives it.

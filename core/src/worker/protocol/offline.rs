@@ -175,7 +175,7 @@ impl<R: Resources> OfflineWork<R> {
 
 /// The loaded, open jobs whose units may be chosen, each with its number of units.
 fn assignable_jobs<R: Resources>(jobs: &JobCache<R>) -> impl Iterator<Item = (&CachedJob<R>, u32)> {
-    jobs.iter().filter(|job| job.is_open).filter_map(|job| {
+    jobs.iter().filter(|job| job.is_open && !job.description.is_confidential).filter_map(|job| {
         let JobState::Loaded(loaded) = &job.state else { return None };
         let manifest = R::manifest(loaded);
         allows_self_assignment(manifest).then(|| (job, manifest.units_total()))

@@ -52,8 +52,15 @@ impl Driver {
         let (manifest_bytes, submitter, signature, submitter_name) = Default::default();
         let id = JobId(1);
         let manifest = Digest([manifest; 32]);
-        let job =
-            JobDescription { id, manifest, manifest_bytes, submitter, signature, submitter_name };
+        let job = JobDescription {
+            is_confidential: false,
+            id,
+            manifest,
+            manifest_bytes,
+            submitter,
+            signature,
+            submitter_name,
+        };
         let leases = units.iter().map(|unit| local_grant(replica(*unit))).collect();
         self.receive(Inbound::Leases { jobs: vec![job], leases });
     }

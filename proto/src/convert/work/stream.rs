@@ -129,6 +129,7 @@ impl From<JobDescription> for v1::LeasedJob {
             submitter: job.submitter.into(),
             signature: job.signature.into(),
             submitter_name: job.submitter_name,
+            confidential: job.is_confidential,
         }
     }
 }
@@ -144,6 +145,7 @@ impl TryFrom<v1::LeasedJob> for JobDescription {
             submitter: wire.submitter.into(),
             signature: wire.signature.into(),
             submitter_name: wire.submitter_name,
+            is_confidential: wire.confidential,
         })
     }
 }

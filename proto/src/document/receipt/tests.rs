@@ -27,6 +27,7 @@ fn coordinator() -> Identity {
 
 fn job() -> Job {
     Job {
+        restrictions: Default::default(),
         workflow: Default::default(),
         id: JobId(3),
         manifest: Digest([5; 32]),
@@ -88,12 +89,14 @@ fn host(id: u64, state: HostState) -> Host {
     let version = "1".to_owned();
     let profiles = BTreeSet::from([1]);
     Host {
+        membership: None,
         id: HostId(id),
         key: Key([8; 32]),
         volunteer: VolunteerId(id + 10),
         block: None,
         nickname: format!("höst {id}"),
         capabilities: Capabilities {
+            supports_confidential: false,
             slots: 1,
             memory_bytes: 1,
             profiles,

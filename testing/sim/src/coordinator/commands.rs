@@ -181,7 +181,7 @@ impl Coordinator {
     fn admit_scientist(&mut self) -> Result<(), Fault> {
         let token = Digest([9; 32]);
         let expires_at = Timestamp(0).plus(Span::hours(1));
-        let invite = Invite { token, role: Role::Scientist, uses_left: 1, expires_at };
+        let invite = Invite { group: None, token, role: Role::Scientist, uses_left: 1, expires_at };
         let admit = Admit { key: SCIENTIST, name: "Ada".to_owned(), token };
         for command in [Command::Invite(invite), Command::Admit(admit)] {
             match self.execute(command, Timestamp(0))? {

@@ -1,11 +1,12 @@
 //! The calls that an attacker makes on the project's site to link hosts and merge accounts.
 
-use manyhands_core::api::command::{Command, Enrol, Merge, SetCode};
+use manyhands_core::api::command::{Command, Enrol, SetCode};
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::host::volunteer::CodeKind;
+use manyhands_core::internal::{AccountAction, ChangeAccount};
 use manyhands_core::store::Store as _;
 
 use super::{Coordinator, Fault};
@@ -29,8 +30,10 @@ impl Coordinator {
     /// Tries to merge a host's account into that of the neighbouring host.
     pub(super) fn merge(&mut self, index: u32, host: HostId, now: Timestamp) -> Result<(), Fault> {
         let Some(host) = self.store.host(host)? else { return Ok(()) };
-        let merge = Merge { by: host.key, code: recovery_code(index ^ 1) };
-        self.execute(Command::Merge(merge), now).map(drop)
+        let recovery = self.store.volunteer(host.owner())?.and_then(|owner| owner.recovery);
+        let action = AccountAction::Merge(recovery_code(index ^ 1));
+        let merge = ChangeAccount { by: Some(host.key), recovery, action };
+        self.execute(Command::ChangeAccount(merge), now).map(drop)
     }
 }
 

@@ -101,7 +101,15 @@ impl Coordinator {
             manifests.filter(|(id, _)| self.described_jobs.entry(*id).or_default().insert(index));
         let describe = |(id, manifest)| {
             let (manifest_bytes, submitter, signature, submitter_name) = Default::default();
-            JobDescription { id, manifest, manifest_bytes, submitter, signature, submitter_name }
+            JobDescription {
+                is_confidential: false,
+                id,
+                manifest,
+                manifest_bytes,
+                submitter,
+                signature,
+                submitter_name,
+            }
         };
         let jobs = new_jobs.map(describe).collect();
         let leases =

@@ -291,6 +291,7 @@ fn check_refusal(index: u32, refusal: Refusal, population: &Population) -> Resul
 
 fn enrolment(index: u32, key: Key, population: &Population) -> Enrol {
     let capabilities = Capabilities {
+        supports_confidential: false,
         slots: population.slots,
         memory_bytes: 1 << 30,
         profiles: BTreeSet::from([PROFILE, DEPENDENT]),

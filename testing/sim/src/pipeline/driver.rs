@@ -81,6 +81,7 @@ impl Driver {
             Self { store, now, manifests, engine, alarm, validated, expansions, is_changed: false };
         let expires_at = now.plus(Span::hours(1));
         driver.send(Command::Invite(Invite {
+            group: None,
             token,
             role: Role::Scientist,
             uses_left: 1,

@@ -83,6 +83,7 @@ impl Grid {
             let profiles = [profile::PIPELINE].into();
             let applies_raised_limits = true;
             let capabilities = Capabilities {
+                supports_confidential: false,
                 slots: 4,
                 memory_bytes: 1 << 30,
                 profiles,

@@ -52,7 +52,11 @@ pub(super) async fn fetch(io: &Io, digest: Digest, bytes: u64) -> Result<Bytes, 
 
 pub(super) async fn upload(io: &Io, blob: &Blob) -> Result<(), Failure> {
     let size = blob.content.len();
-    let head = v1::PutHead { digest: blob.digest.0.to_vec().into(), size_bytes: size as u64 };
+    let head = v1::PutHead {
+        confidential: false,
+        digest: blob.digest.0.to_vec().into(),
+        size_bytes: size as u64,
+    };
     for offset in (0..size.max(1)).step_by(PART_BYTES_MAX) {
         let data = blob.content.slice(offset..size.min(offset + PART_BYTES_MAX));
         let part = v1::BlobPart { head: Some(head.clone()), offset: offset as u64, data };

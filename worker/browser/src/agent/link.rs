@@ -136,6 +136,7 @@ impl Link {
     fn send_hello(&self, challenge: &v1::TabChallenge, protocol: &mut Protocol<Browser>) {
         self.io.send_frame(Out::Proof(browser::prove(&self.identity, challenge, &self.origin)));
         let capabilities = v1::Capabilities {
+            supports_confidential: false,
             slots: self.slots,
             memory_bytes: MEMORY_BYTES_MAX,
             profiles: manyhands_prepare::PROFILES.to_vec(),

@@ -29,6 +29,9 @@ impl Access {
         let published = cx.site.community.read(move |db| papers::published(db, &ids)).await?;
         let is_submitter = cx.may_use(rules::OWN_JOB, Object::Job(&job));
         let access = Self { is_submitter, is_published: !published.is_empty(), job, results };
+        if !cx.may_see(&access.job) {
+            return Err(cx.not_found());
+        }
         cx.check(access.object())?;
         Ok(access)
     }

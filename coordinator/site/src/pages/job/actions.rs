@@ -74,6 +74,9 @@ pub(crate) async fn handle(cx: &Context) -> PageResult {
     let (id, job, action, by) = (access.job.id, access.job.id.0, cx.field("act"), cx.key()?);
     let jobs = cx.site.grid.jobs();
     match action {
+        "publish" | "describe" | "cite" if access.job.restrictions.is_confidential => {
+            return Err(cx.forbidden());
+        }
         "cancel" => drop(jobs.cancel(cx.request("Jobs/Cancel", v1::CancelRequest { job })?).await?),
         "hold" | "release" => {
             let held = Some(action == "hold");

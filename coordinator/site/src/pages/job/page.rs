@@ -3,6 +3,7 @@
 use manyhands_core::base::id::JobId;
 use manyhands_core::base::size::Size;
 use manyhands_core::credit::MicroCredits;
+use manyhands_core::internal::Restrictions;
 use manyhands_core::internal::access::rules;
 use manyhands_core::job::Job;
 use manyhands_core::query;
@@ -69,7 +70,7 @@ pub(crate) async fn show(cx: &Context) -> PageResult {
             @if let Some(units) = units { div data-live { (units) } }
             @else { p.faint { (cx.t("The results of this job are not public.")) } }
         }
-        @if access.may_manage(cx) {
+        @if access.may_manage(cx) && !job.restrictions.is_confidential {
             (actions::sharing(cx, &access, paper.as_ref()))
             (actions::description(cx, &access, showcases.first()))
         }
@@ -106,6 +107,9 @@ async fn summary(cx: &Context, job: &Job, stages: &[Job]) -> Result<Markup, Stat
     let mut explanation = html! {};
     if cx.may(rules::INSPECT_JOB_ON_SITE) {
         rows.extend(owner.map(|owner| (cx.t("Scientist"), owner.name)));
+        let Restrictions { group, is_confidential } = &job.restrictions;
+        rows.extend(group.as_ref().map(|group| (cx.t("Group"), group.to_string())));
+        rows.extend(is_confidential.then(|| (cx.t("Visibility"), cx.t("confidential").to_owned())));
         rows.push((cx.t("Storage used"), Size(job.stored_bytes).to_string()));
         explanation = sentence(&cx.explain(About::Job(id.0)).await?);
     }

@@ -4,6 +4,7 @@ use manyhands_core::base::id::HostId;
 use manyhands_core::base::limits::PAGE_MAX;
 use manyhands_core::base::size::Size;
 use manyhands_core::host::{Host, HostState};
+use manyhands_core::internal::HostGroup;
 use manyhands_core::internal::access::rules;
 use manyhands_core::store::Store as _;
 use manyhands_proto::v1;
@@ -13,8 +14,8 @@ use maud::{Markup, html};
 
 use super::frame::{self, PAGE_SIZE};
 use crate::widgets::{
-    command, confirm_form, credits, date_time, facts, field, form, next_page, number, sentence,
-    table,
+    action_button, command, confirm_form, credits, date_time, facts, field, form, next_page,
+    number, sentence, table,
 };
 use crate::{Context, PageResult, layout};
 
@@ -34,7 +35,9 @@ async fn filtered_list(cx: &Context, title: &str, is_listed: fn(&Host) -> bool) 
     let search = cx.field("name").to_lowercase();
     let is_match = |host: &Host| {
         is_listed(host)
-            && (host.nickname.to_lowercase().contains(&search) || search.parse() == Ok(host.id.0))
+            && (host.nickname.to_lowercase().contains(&search)
+                || group(host) == search
+                || search.parse() == Ok(host.id.0))
     };
     let mut hosts = Vec::new();
     let mut after = Some(HostId(cx.number("from")?.unwrap_or(0)));
@@ -55,6 +58,7 @@ async fn filtered_list(cx: &Context, title: &str, is_listed: fn(&Host) -> bool) 
                         div.bad { (cx.t("Last error")) ": " bdi { (errors.message) } }
                     }
                 }
+                td { bdi { (group(host)) } }
                 td { (host.capabilities.slots) }
                 td { (number(host.counters.valid)) }
                 td.bad[host.counters.invalid > 0] { (number(host.counters.invalid)) }
@@ -62,7 +66,7 @@ async fn filtered_list(cx: &Context, title: &str, is_listed: fn(&Host) -> bool) 
             }
         }
     };
-    let general = [cx.t("No."), cx.t("Name"), cx.t("State"), cx.t("Cores")];
+    let general = [cx.t("No."), cx.t("Name"), cx.t("State"), cx.t("Group"), cx.t("Cores")];
     let titles = [&general[..], &[cx.t("Valid"), cx.t("Invalid"), cx.t("Version")]].concat();
     let next = frame::last(&hosts).map(|host| host.id.0);
     let search = field(cx.t("Name or number"), "name", cx.field("name"));
@@ -73,6 +77,10 @@ async fn filtered_list(cx: &Context, title: &str, is_listed: fn(&Host) -> bool) 
     Ok(frame::page(cx, title, &content))
 }
 
+fn group(host: &Host) -> &str {
+    host.group().map_or("", HostGroup::as_str)
+}
+
 fn state(cx: &Context, host: &Host) -> Markup {
     html! {
         @match (&host.revoked, &host.state) {
@@ -81,6 +89,8 @@ fn state(cx: &Context, host: &Host) -> Markup {
                 Some(until) => (cx.format("suspended until {}", &[&date_time(*until)])),
                 None => (cx.t("suspended permanently")),
             } },
+            _ if host.is_removed() => span.bad { (cx.t("Removed")) },
+            _ if host.awaits_approval() => strong { (cx.t("Awaits approval")) },
             _ if host.banned_sibling().is_some() => span.bad { (cx.t("blocked")) },
             _ if cx.site.grid.is_connected(host.id) => span.good { (cx.t("online")) },
             _ => span.faint { (cx.t("offline")) },
@@ -98,6 +108,7 @@ pub(crate) async fn show(cx: &Context) -> PageResult {
     let counters = &host.counters;
     let details = [
         (cx.t("Volunteer"), host.owner().0.to_string()),
+        (cx.t("Group"), group(&host).to_owned()),
         (cx.t("Last seen"), date_time(host.seen_at)),
         (cx.t("Cores"), format!("{} × {}", machine.slots, Size(machine.memory_bytes))),
         (cx.t("System"), format!("{} {}", machine.os, machine.isa)),
@@ -119,7 +130,9 @@ pub(crate) async fn show(cx: &Context) -> PageResult {
             }
         }
         @if cx.may(rules::OPERATE) && !host.is_forgotten() {
-            @if is_excluded(&host) { (form("pardon", cx.t("Pardon"), &reason)) }
+            (form("group", cx.t("Save"), &field(cx.t("Group"), "group", group(&host))))
+            @if host.awaits_approval() { (action_button("approve", cx.t("Approve"))) }
+            @else if is_excluded(&host) { (form("pardon", cx.t("Pardon"), &reason)) }
             @let warning = cx.t("The host will get no more work. Its results are kept.");
             @if host.revoked.is_none() {
                 (confirm_form("revoke", cx.t("Revoke"), warning, &reason))
@@ -137,6 +150,13 @@ pub(crate) async fn update(cx: &Context) -> PageResult {
         "pardon" => drop(
             admin.pardon(cx.request("Admin/Pardon", v1::PardonRequest { host, reason })?).await?,
         ),
+        "approve" => {
+            admin.approve(cx.request("Admin/Approve", v1::ApproveRequest { host })?).await?;
+        }
+        "group" => {
+            let request = v1::SetGroupRequest { host, group: cx.line("group")? };
+            admin.set_group(cx.request("Admin/SetGroup", request)?).await?;
+        }
         "revoke" => {
             let request = v1::RevokeRequest { what: Some(What::Host(host)), reason };
             admin.revoke(cx.request("Admin/Revoke", request)?).await?;

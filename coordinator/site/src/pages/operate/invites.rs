@@ -36,6 +36,7 @@ pub(crate) async fn list(cx: &Context) -> PageResult {
         @for invite in invites.iter().filter(is_usable) { tr {
             @let role = if invite.role() == v1::Role::Host { volunteer } else { scientist };
             td { (role) " " bdi { (invite.volunteer) } }
+            td { bdi { (invite.group) } }
             td { (number(invite.uses_left)) }
             td { time { (date_time(Timestamp(invite.expires_at_ms))) } }
             td { form.head method="post" action={ "/operate/invites/" (id(invite)) } {
@@ -51,8 +52,9 @@ pub(crate) async fn list(cx: &Context) -> PageResult {
         (field(cx.t("Uses"), "uses", "1"))
         (field(cx.t("Valid for"), "expires", "7 d"))
         (field(cx.t("Volunteer who owns the invited hosts (optional)"), "volunteer", ""))
+        (field(cx.t("Group of the invited hosts (optional)"), "group", ""))
     };
-    let titles = [cx.t("For"), cx.t("Uses"), cx.t("Valid until"), cx.t("Invite")];
+    let titles = [cx.t("For"), cx.t("Group"), cx.t("Uses"), cx.t("Valid until"), cx.t("Invite")];
     let next = invites.get(usize::from(PAGE_SIZE) - 1).map(id);
     let create_form = form("invite", cx.t("Create an invite"), &fields);
     let content = html! {
@@ -75,6 +77,7 @@ pub(crate) async fn create(cx: &Context) -> PageResult {
     let request = v1::InviteRequest {
         role: role.into(),
         volunteer: cx.line("volunteer")?,
+        group: cx.line("group")?,
         uses_max: cx.number("uses")?.unwrap_or(1),
         expires_at_ms: clock::now().plus(lifetime).0,
     };

@@ -1,32 +1,48 @@
 //! A volunteer's account: adding a computer, the recovery code, merging, and signing in on a phone.
 //! A new secret is shown once, in the response to the form that created it.
 
-use manyhands_core::api::command::{Command, Merge};
+use axum::response::{IntoResponse as _, Response};
 use manyhands_core::api::refusal::LinkError;
 use manyhands_core::host::volunteer::{CodeKind, Volunteer};
+use manyhands_core::internal::AccountAction;
 use manyhands_core::store::Store as _;
 use maud::{Markup, html};
 use tonic::Status;
 
 use super::record::Record;
 use crate::pages::join;
-use crate::widgets::{action_button, command, field, form, qr_code};
+use crate::sessions::{Holder, Kind};
+use crate::widgets::{action_button, command, date_time, field, form, qr_code};
 use crate::{Context, PageResult, background, clock, codes, layout};
 
-async fn volunteer(cx: &Context) -> Result<Volunteer, Status> {
+pub(super) async fn volunteer(cx: &Context) -> Result<Volunteer, Status> {
     let id = cx.require_volunteer()?;
     cx.site.read_store(move |store| store.volunteer(id)).await?.ok_or_else(|| cx.not_found())
 }
 
-pub(super) async fn has_recovery(cx: &Context) -> Result<bool, Status> {
-    Ok(volunteer(cx).await?.recovery.is_some())
+/// The note that replaces the forms of an account that an invite named.
+pub(super) fn managed_note(cx: &Context) -> Markup {
+    html! { p.faint { (cx.t("The grid's operator manages this account's computers. Ask them to add \
+    or remove one.")) } }
 }
 
 pub(crate) async fn page(cx: &Context) -> PageResult {
-    let Volunteer { link, recovery, .. } = volunteer(cx).await?;
-    let has_link = link.is_some_and(|(_, expires_at)| expires_at > cx.site.grid.engine_time());
+    let owner = volunteer(cx).await?;
     let content = html! {
         h1 { (cx.t("Account")) }
+        @if owner.name.is_some() { (managed_note(cx)) } @else { (forms(cx, &owner)) }
+        section {
+            h2 { (cx.t("Sign in on your phone")) }
+            (action_button("phone", cx.t("Show a QR code")))
+        }
+    };
+    Ok(layout::page(cx, cx.t("Account"), &content))
+}
+
+fn forms(cx: &Context, owner: &Volunteer) -> Markup {
+    let now = cx.site.grid.engine_time();
+    let has_link = owner.link.is_some_and(|(_, expires_at)| expires_at > now);
+    html! {
         section {
             h2 { (cx.t("Add a computer")) }
             p { (cx.t("You get a link that adds one computer to this account. It is valid for 30 \
@@ -40,31 +56,37 @@ pub(crate) async fn page(cx: &Context) -> PageResult {
             h2 { (cx.t("Recovery code")) }
             p { (cx.t("With this code, you can sign in and add computers even if you lose all of \
                 them. A new code replaces the old one.")) }
-            div.buttons {
-                (action_button("recovery", cx.t("Create a recovery code")))
-                @if recovery.is_some() {
-                    (action_button("revoke-recovery", cx.t("Revoke the current code")))
+            @if let Some(first) = owner.first_code.filter(|first| now < first.until) { p.sentence {
+                (cx.format("Computer no. {} created this code. Until {}, computers that joined \
+                    before it can replace the code without entering it.",
+                    &[&first.by.to_string(), &date_time(first.until)]))
+            } }
+            form method="post" {
+                (codes::recovery_field(cx, owner))
+                div.buttons {
+                    button name="act" value="recovery" { (cx.t("Create a recovery code")) }
+                    @if owner.recovery.is_some() {
+                        button name="act" value="revoke-recovery" {
+                            (cx.t("Revoke the current code"))
+                        }
+                    }
                 }
             }
         }
         section #merge {
             h2 { (cx.t("Merge the two accounts")) }
             p { (cx.t("Do you have a second account, on another computer or in a browser tab? \
-                Choose “Add a computer” there, and paste the link here.")) }
+                Paste its recovery code here. If it has none, choose “Add a computer” there, and \
+                paste the link.")) }
             (form("check", cx.t("Continue"), &field(cx.t("Link or recovery code"), "code", "")))
         }
-        section {
-            h2 { (cx.t("Sign in on your phone")) }
-            (action_button("phone", cx.t("Show a QR code")))
-        }
-    };
-    Ok(layout::page(cx, cx.t("Account"), &content))
+    }
 }
 
 pub(crate) async fn handle(cx: &Context) -> PageResult {
     let (title, content) = match cx.field("act") {
         "link" => (cx.t("Add a computer"), link(cx).await?),
-        "recovery" => (cx.t("Recovery code"), recovery(cx).await?),
+        "recovery" => return recovery(cx).await,
         "phone" => (cx.t("Sign in on your phone"), phone(cx).await?),
         "check" => (cx.t("Merge the two accounts"), confirm_merge(cx).await?),
         "merge" => return merge(cx).await,
@@ -74,12 +96,23 @@ pub(crate) async fn handle(cx: &Context) -> PageResult {
                 "revoke-recovery" => CodeKind::Recovery,
                 _ => return Err(cx.not_found()),
             };
-            codes::revoke(cx, kind).await?;
-            return Ok(layout::redirect_after_post("/me/account"));
+            let action = AccountAction::SetCode { kind, code: None, invite: None };
+            codes::change_account(cx, action).await?;
+            return redirect(cx, "/me/account").await;
         }
     };
+    Ok(result_page(cx, title, &content))
+}
+
+fn result_page(cx: &Context, title: &str, content: &Markup) -> Response {
     let back = html! { p { a href="/me" { (cx.t("Back to my page")) } } };
-    Ok(layout::page(cx, title, &html! { h1 { (title) } (content) (back) }))
+    layout::page(cx, title, &html! { h1 { (title) } (content) (back) })
+}
+
+/// Redirects to `path`, or to the sign-in page if the change has ended the user's session.
+pub(super) async fn redirect(cx: &Context, path: &str) -> PageResult {
+    let is_signed_in = cx.find_user(cx.holder()?).await?.is_some();
+    Ok(layout::redirect_after_post(if is_signed_in { path } else { "/login" }))
 }
 
 async fn link(cx: &Context) -> Result<Markup, Status> {
@@ -96,9 +129,16 @@ async fn link(cx: &Context) -> Result<Markup, Status> {
     })
 }
 
-async fn recovery(cx: &Context) -> Result<Markup, Status> {
+async fn recovery(cx: &Context) -> PageResult {
     let code = codes::create(cx, CodeKind::Recovery).await?;
-    Ok(html! { section {
+    // A session that began with the old code continues with the new one.
+    let mut cookie = None;
+    if let (Holder::Code(_), Some(token)) = (cx.holder()?, code.token()) {
+        let holder = Holder::Code(codes::digest(token));
+        let session = cx.site.sessions.issue(Kind::Session, holder, clock::now()).await?;
+        cookie = Some(cx.set_cookie("session", &session));
+    }
+    let content = html! { section {
         p { (cx.t("Print this code, or save it in your password manager. It is shown only once, \
             and whoever has it can control your account.")) }
         div #secret { (command(cx, &code.to_string())) }
@@ -106,11 +146,12 @@ async fn recovery(cx: &Context) -> Result<Markup, Status> {
             computer:")) }
         (command(cx, &format!("manyhands worker --join '{code}'")))
         p { button type="button" hidden data-print { (cx.t("Print")) } }
-    } })
+    } };
+    Ok((cookie, result_page(cx, cx.t("Recovery code"), &content)).into_response())
 }
 
 async fn phone(cx: &Context) -> Result<Markup, Status> {
-    let link = cx.site.sessions.link(cx.key()?, false, clock::now()).await?;
+    let link = cx.site.sessions.link_for(cx.holder()?, false, clock::now()).await?;
     Ok(html! { section {
         p { (cx.t("Scan this code with your phone. It works once, within five minutes.")) }
         (qr_code(&link, cx.t("Sign in on your phone")))
@@ -119,7 +160,8 @@ async fn phone(cx: &Context) -> Result<Markup, Status> {
 }
 
 async fn confirm_merge(cx: &Context) -> Result<Markup, Status> {
-    let code = codes::entered(cx)?;
+    let code = codes::entered(cx, "code")?;
+    let owner = volunteer(cx).await?;
     let other = cx.site.read_store(move |store| store.volunteer_by_code(&code)).await?;
     let other =
         other.ok_or_else(|| Status::failed_precondition(LinkError::UnknownCode.to_string()))?;
@@ -132,16 +174,19 @@ async fn confirm_merge(cx: &Context) -> Result<Markup, Status> {
             credit, and can control them. This cannot be undone.")) }
         p { (cx.t("That account keeps its name and team. Units that only these two accounts \
             have confirmed are checked again by somebody else.")) }
+        p { (cx.t("If this account has several computers, the merge waits seven days, in which \
+            any of them can cancel it. A recovery code that is older than that makes it \
+            immediate.")) }
         form method="post" {
             input type="hidden" name="code" value=(cx.field("code"));
+            (codes::recovery_field(cx, &owner))
             button.grave name="act" value="merge" { (cx.t("Merge the two accounts")) }
         }
     } })
 }
 
 async fn merge(cx: &Context) -> PageResult {
-    let merge = Merge { by: cx.engine_key()?, code: codes::entered(cx)? };
-    cx.site.grid.execute(Command::Merge(merge)).await?;
+    codes::change_account(cx, AccountAction::Merge(codes::entered(cx, "code")?)).await?;
     background::apply_merges(&cx.site).await?;
-    Ok(layout::redirect_after_post("/me"))
+    redirect(cx, "/me").await
 }

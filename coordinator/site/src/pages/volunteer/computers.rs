@@ -1,10 +1,11 @@
 //! A volunteer's computers: what each one does, and the forms that control, rename and remove it.
 
-use manyhands_core::base::id::{HostId, VolunteerId};
+use manyhands_core::base::id::HostId;
 use manyhands_core::base::limits::PAGE_MAX;
 use manyhands_core::host::Host;
-use manyhands_core::host::volunteer::CodeKind;
-use manyhands_core::internal::access::Object;
+use manyhands_core::host::volunteer::Volunteer;
+use manyhands_core::internal::access::{Object, rules};
+use manyhands_core::internal::{AccountAction, PendingChange};
 use manyhands_core::query::{self, Answer, Subject};
 use manyhands_core::store::Store as _;
 use manyhands_proto::identity::PublicKey;
@@ -13,6 +14,7 @@ use manyhands_proto::v1::remote_command::Action;
 use maud::{Markup, html};
 use tonic::Status;
 
+use super::account;
 use crate::community::accounts::{self, Computer};
 use crate::widgets::{credits, date_time, field, number};
 use crate::{Context, PageResult, codes, layout};
@@ -20,7 +22,8 @@ use crate::{Context, PageResult, codes, layout};
 /// The engine's explanation reads the open jobs, so only this many idle computers get one.
 const EXPLAINED_MAX: usize = 10;
 
-struct Row {
+struct Row<'a> {
+    owner: &'a Volunteer,
     host: Host,
     computer: Computer,
     /// `None` unless the computer is online and allows remote control.
@@ -28,9 +31,10 @@ struct Row {
     explanation: String,
 }
 
-pub(super) async fn list(cx: &Context, owner: VolunteerId) -> Result<Markup, Status> {
+pub(super) async fn list(cx: &Context, owner: &Volunteer) -> Result<Markup, Status> {
+    let id = owner.id;
     let (site, grid) = (&cx.site, &cx.site.grid);
-    let hosts = site.read_store(move |store| store.load_hosts_of(owner, PAGE_MAX)).await?;
+    let hosts = site.read_store(move |store| store.load_hosts_of(id, PAGE_MAX)).await?;
     let ids: Vec<HostId> = hosts.iter().map(|host| host.id).collect();
     let online = ids.iter().copied().filter(|id| grid.is_connected(*id)).collect();
     let mut statuses = grid.remote_control().statuses(online).await?;
@@ -49,18 +53,19 @@ pub(super) async fn list(cx: &Context, owner: VolunteerId) -> Result<Markup, Sta
                 (explanation, explained) = (cause.unwrap_or(&text).to_owned(), explained + 1);
             }
         }
-        rows.push(Row { host, computer, status, explanation });
+        rows.push(Row { owner, host, computer, status, explanation });
     }
     Ok(html! { @for row in &rows { (row.render(cx)) } })
 }
 
-impl Row {
+impl Row<'_> {
     fn render(&self, cx: &Context) -> Markup {
         let Self { host, computer, .. } = self;
         let name = if computer.name.is_empty() { &host.nickname } else { &computer.name };
         let detail = self.status.as_ref().map_or(&self.explanation, |status| &status.detail);
         let (path, is_online) =
             (format!("/me/computers/{}", host.id), cx.site.grid.is_connected(host.id));
+        let may_control = cx.may_use(rules::MANAGE_ACCOUNT, object(host, self.owner));
         html! { li {
             div.head { h3 { bdi { (name) } } (self.state(cx)) }
             @if !detail.is_empty() { p lang="en" { bdi { (detail) } } }
@@ -69,14 +74,32 @@ impl Row {
                 (cx.t("Cores")) ": " (host.capabilities.slots)
                 @if !is_online { " · " (cx.t("Last seen")) ": " time { (date_time(host.seen_at)) } }
             }
-            @if is_online && self.status.is_none() && !host.capabilities.is_browser() { p.faint {
+            (self.pending(cx, &path))
+            @let is_worker = !host.capabilities.is_browser();
+            @if may_control && is_online && self.status.is_none() && is_worker { p.faint {
                 (cx.t("To see its state and pause it from here, run this on that computer:")) " "
                 code { "manyhands worker remote on" }
             } }
-            div.buttons {
+            @if may_control { div.buttons {
                 @if let Some(status) = &self.status { (controls(cx, &path, host.id, status)) }
                 details { summary.button { (cx.t("More")) " …" } (self.settings(cx, &path, name)) }
+            } }
+        } }
+    }
+
+    /// Its removal or the merge that it asked for, with the form that undoes that.
+    fn pending(&self, cx: &Context, path: &str) -> Markup {
+        let Some(PendingChange { due_at, merge_into }) = self.host.pending() else {
+            return html! {};
+        };
+        html! { form method="post" action=(path) {
+            @if let Some(other) = merge_into {
+                p.sentence { (cx.format("This computer asked to merge your account into that of \
+                    volunteer {}, after {}.", &[&other.to_string(), &date_time(due_at)])) }
+            } @else {
+                (codes::recovery_field(cx, self.owner))
             }
+            button name="act" value="undo" { (cx.t("Undo")) }
         } }
     }
 
@@ -84,6 +107,8 @@ impl Row {
         let (host, state) = (&self.host, self.status.as_ref().map(|status| status.state.as_str()));
         let leases = number(host.leases.len() as u64);
         html! { @match state {
+            _ if host.is_removed() => strong.bad { (cx.t("Removed")) },
+            _ if host.awaits_approval() => strong { (cx.t("Awaits approval")) },
             _ if !host.is_active() => strong.bad { (cx.t("Blocked")) },
             _ if !cx.site.grid.is_connected(host.id) => strong.faint { (cx.t("Offline")) },
             Some("computing") => strong.good { (cx.t("Computing")) },
@@ -113,10 +138,12 @@ impl Row {
                 button name="act" value="finish" { (cx.t("Finish and stop")) }
             } }
             form method="post" action=(path) {
-                p { (cx.t("Removing a computer cannot be undone. You keep its credit. Your link \
-                    and your recovery code are revoked, since that computer may have them.")) }
-                p { (cx.t("It gets no more work. To stop it at once, or to let it join again, run \
-                    “manyhands worker erase” on it.")) }
+                p { (cx.t("The computer gets no more work, and you keep its credit. It is erased \
+                    at once if it is this one, or if you enter a recovery code that is a week old. \
+                    Otherwise you can undo this for seven days.")) }
+                p { (cx.t("If it joined with your recovery code, it may still have that: create a \
+                    new one. To let it join again, run “manyhands worker erase” on it.")) }
+                @if !is_current(cx, &self.host) { (codes::recovery_field(cx, self.owner)) }
                 label.check {
                     input type="checkbox" name="sure" required; (cx.t("Yes, remove this computer"))
                 }
@@ -138,11 +165,12 @@ fn controls(cx: &Context, path: &str, host: HostId, status: &RemoteStatus) -> Ma
 }
 
 pub(crate) async fn update(cx: &Context) -> PageResult {
-    let (owner, id) = (cx.require_volunteer()?, HostId(cx.id("host")?));
-    let rows = cx.site.read_store(move |store| Ok((store.host(id)?, store.hosts_of(owner, 2)?)));
+    let owner = account::volunteer(cx).await?;
+    let (account, id) = (owner.id, HostId(cx.id("host")?));
+    let rows = cx.site.read_store(move |store| Ok((store.host(id)?, store.hosts_of(account, 2)?)));
     let (host, all) = rows.await?;
     let host = host.filter(|host| !host.is_forgotten()).ok_or_else(|| cx.not_found())?;
-    cx.check(Object::Account(host.owner())).map_err(|_forbidden| cx.not_found())?;
+    cx.check(object(&host, &owner)).map_err(|_forbidden| cx.not_found())?;
     match cx.field("act") {
         "pause" => send(cx, id, Action::Pause).await?,
         "resume" => send(cx, id, Action::Resume).await?,
@@ -153,6 +181,7 @@ pub(crate) async fn update(cx: &Context) -> PageResult {
             cx.site.community.write(move |db| accounts::set_computer(db, id, &computer)).await?;
         }
         "remove" if !cx.field("sure").is_empty() => return remove(cx, &host, all.len()).await,
+        "undo" => codes::change_account(cx, AccountAction::Undo(id)).await?,
         _ => return Err(cx.not_found()),
     }
     Ok(layout::redirect_after_post("/me"))
@@ -176,11 +205,24 @@ async fn remove(cx: &Context, host: &Host, host_count: usize) -> PageResult {
             account, run “manyhands worker erase” on it."),
         ));
     }
-    for kind in [CodeKind::Link, CodeKind::Recovery] {
-        codes::revoke(cx, kind).await?;
+    let id = host.id;
+    codes::change_account(cx, AccountAction::Remove(id)).await?;
+    let removal =
+        cx.site.read_store(move |store| store.host(id)).await?.and_then(|it| it.pending());
+    // If this request ends here, the coordinator's next sweep erases the host.
+    if removal.is_some_and(|removal| removal.due_at <= cx.site.grid.engine_time()) {
+        let key = PublicKey::from_bytes(host.key.as_bytes());
+        cx.site.grid.erase_host(key.map_err(|error| Status::internal(error.to_string()))?).await?;
     }
-    let key = PublicKey::from_bytes(host.key.as_bytes());
-    let key = key.map_err(|error| Status::internal(error.to_string()))?;
-    cx.site.grid.erase_host(key).await?;
-    Ok(layout::redirect_after_post(if key == cx.key()? { "/login" } else { "/me" }))
+    account::redirect(cx, "/me").await
+}
+
+/// `owner` is the user's account, which the host need not belong to.
+fn object<'a>(host: &'a Host, owner: &Volunteer) -> Object<'a> {
+    Object::Computer { host, is_managed: owner.name.is_some() }
+}
+
+/// Whether the user signed in with this host's key.
+fn is_current(cx: &Context, host: &Host) -> bool {
+    cx.key().is_ok_and(|key| *key.as_bytes() == host.key.0)
 }

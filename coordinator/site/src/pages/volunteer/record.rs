@@ -55,6 +55,7 @@ impl Record {
                 tr {
                     td {
                         @if job.deleted_at.is_some() { span.faint { (cx.t("deleted")) } }
+                        @else if !cx.may_see(job) { span.faint { (cx.t("not public")) } }
                         @else { a href={ "/jobs/" (job.id) } { bdi { (job.name) } } }
                     }
                     td { (number(totals.results)) }

@@ -1,22 +1,25 @@
 //! Gives deferred stages their units in the background, once the deciding results are verified.
 
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
 use manyhands_core::api::command::{Command, Expansion};
 use manyhands_core::base::digest::Digest;
+use manyhands_core::base::key::Key;
 use manyhands_core::job::Job;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_core::query;
 use manyhands_core::unit::replica::Output;
 use manyhands_proto::convert::{MANIFEST_BYTES_MAX, decode_manifest, encode_manifest};
+use tokio::runtime::Handle;
 use tonic::Status;
 
 use super::index;
+use crate::serving::rpc::blob_access::record_upload;
 use crate::shared::{Shared, unexpected_reply};
-use crate::storage::blobs::{BlobError, Blobs};
+use crate::storage::blobs::BlobError;
 use crate::storage::references::ReferenceError;
-use crate::storage::secrets::Secrets;
 
 /// How often to poll, in case of an error or a missed event.
 const RECHECK: Duration = Duration::from_secs(10);
@@ -45,9 +48,12 @@ pub(crate) async fn expand_stages(shared: Arc<Shared>) {
 }
 
 /// Expands a stage if it is due. It reads on its own connection, since it may download blobs.
-async fn expand(shared: &Shared, job: Job) -> Result<(), Status> {
+async fn expand(shared: &Arc<Shared>, job: Job) -> Result<(), Status> {
     let (scope, database) = (job.reuse.scope, shared.database.clone());
-    let mut storage = Storage { blobs: shared.blobs.clone(), secrets: shared.secrets.clone() };
+    let mut storage = Storage {
+        shared: Arc::clone(shared),
+        reader: job.restrictions.is_confidential.then_some(job.submitter),
+    };
     let decide = move || query::expansion(&database.reader()?, &job, &mut storage);
     let decided =
         tokio::task::spawn_blocking(decide).await.map_err(|_panicked| unexpected_reply())?;
@@ -61,20 +67,21 @@ async fn expand(shared: &Shared, job: Job) -> Result<(), Status> {
 }
 
 struct Storage {
-    blobs: Blobs,
-    secrets: Secrets,
+    shared: Arc<Shared>,
+    /// The submitter, if the stage is confidential.
+    reader: Option<Key>,
 }
 
 impl query::Blobs for Storage {
     type Error = ReferenceError;
 
     fn manifest(&mut self, digest: &Digest) -> Result<Manifest, ReferenceError> {
-        let manifest = decode_manifest(&self.blobs.get(digest, MANIFEST_BYTES_MAX as u64)?);
+        let manifest = decode_manifest(&self.shared.blobs.get(digest, MANIFEST_BYTES_MAX as u64)?);
         Ok(manifest.map_err(|_invalid| BlobError::Damaged(*digest))?)
     }
 
     fn output(&mut self, output: &Output) -> Result<Vec<u8>, ReferenceError> {
-        Ok(self.blobs.get(&output.digest, output.bytes)?)
+        Ok(self.shared.blobs.get(&output.digest, output.bytes)?)
     }
 
     fn store(
@@ -88,11 +95,17 @@ impl query::Blobs for Storage {
         };
         if let Some(commitment) = expansion.draft().secret
             && let Some(secret) =
-                self.secrets.verified(deferred, commitment).map_err(BlobError::Io)?
+                self.shared.secrets.verified(deferred, commitment).map_err(BlobError::Io)?
         {
-            self.secrets.store(&digest, &secret).map_err(BlobError::Io)?;
+            self.shared.secrets.store(&digest, &secret).map_err(BlobError::Io)?;
         }
-        self.blobs.put(&encoded)?;
+        if let Some(reader) = self.reader {
+            let recorded = record_upload(&self.shared, reader, vec![digest], true);
+            Handle::current()
+                .block_on(recorded)
+                .map_err(|it| BlobError::Io(io::Error::other(it)))?;
+        }
+        self.shared.blobs.put(&encoded)?;
         Ok(Ok((digest, encoded.len() as u64)))
     }
 }

@@ -67,6 +67,7 @@ pub(crate) async fn submit_upload(
             signature: UNSIGNED,
             secret: secret.map(|secret| Bytes::copy_from_slice(&secret.0)).unwrap_or_default(),
             allows_browsers: !job.without_browsers.contains(manifest),
+            restrictions: job.restrictions.get(manifest).cloned().unwrap_or_default(),
         });
     }
     // The upload may have taken an hour, so the permission is checked again.
@@ -82,7 +83,7 @@ async fn submit(
 ) -> Result<v1::SubmitPlanReply, Status> {
     let named = request.sources.iter().chain(&request.extends).copied().map(JobId);
     by.check_own_jobs(shared, named.collect()).await?;
-    let (stages, missing) = load(shared, &request, submissions).await?;
+    let (stages, missing) = load(shared, by, &request, submissions).await?;
     if !missing.is_empty() {
         let missing = submit::missing_reply(&missing).missing;
         return Ok(v1::SubmitPlanReply { missing, ..Default::default() });
@@ -119,12 +120,13 @@ async fn submit(
 /// Returns the engine's command for each stage, and the blobs that are missing.
 async fn load(
     shared: &Shared,
+    by: &Access,
     request: &v1::SubmitPlanRequest,
     submissions: Vec<Submission>,
 ) -> Result<(Vec<Submit>, Vec<Digest>), Status> {
     let (mut stages, mut missing) = (Vec::<Submit>::new(), Vec::new());
     for (submission, stage) in submissions.iter().zip(&request.stages) {
-        let Some((submit, lacking)) = submission.load(shared).await? else {
+        let Some((submit, lacking)) = submission.load(shared, by).await? else {
             missing.push(submission.digest);
             continue;
         };

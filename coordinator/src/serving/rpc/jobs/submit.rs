@@ -6,6 +6,7 @@ use manyhands_core::api::reply::Reply;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::JobId;
 use manyhands_core::base::key::Signature;
+use manyhands_core::internal::{ReaderChange, RestrictionKeys};
 use manyhands_core::job::manifest::{Manifest, Role};
 use manyhands_core::job::private::JobSecret;
 use manyhands_core::schedule::forecast::Wait;
@@ -19,6 +20,7 @@ use tonic::Status;
 use super::{reuse, view};
 use crate::auth::engine_key;
 use crate::serving::rpc::access::Access;
+use crate::serving::rpc::blob_access::{self, Readers};
 use crate::shared::{Shared, read_blob, run_blocking, status, unexpected_reply};
 use crate::storage::blobs::{BlobError, Blobs};
 use crate::storage::references::manifest_blobs;
@@ -44,7 +46,7 @@ pub(super) async fn submit(
 ) -> Result<v1::SubmitReply, Status> {
     access.check_own_jobs(shared, Vec::from_iter(options.source)).await?;
     let submission = Submission::verify(access.key, request, options.allows_browsers)?;
-    let Some((submit, missing)) = submission.load(shared).await? else {
+    let Some((submit, missing)) = submission.load(shared, access).await? else {
         return Ok(missing_reply(&[submission.digest]));
     };
     if !missing.is_empty() {
@@ -61,6 +63,7 @@ pub(super) struct Submission {
     pub(super) signature: Signature,
     pub(super) secret: Bytes,
     pub(super) allows_browsers: bool,
+    pub(super) restrictions: RestrictionKeys,
 }
 
 impl Submission {
@@ -75,18 +78,43 @@ impl Submission {
             convert::signature("signature", &request.signature).map_err(status::wire)?;
         let is_signed = submitter.verify(MANIFEST_SIGNATURE, digest.as_bytes(), &request.signature);
         is_signed.map_err(|error| Status::invalid_argument(format!("signature: {error}")))?;
-        Ok(Self { submitter, digest, signature, secret: request.secret, allows_browsers })
+        let hosts = (!request.hosts.is_empty()).then(|| request.hosts.parse()).transpose();
+        let hosts = hosts.map_err(|error| Status::invalid_argument(format!("hosts: {error}")))?;
+        let restrictions = RestrictionKeys { hosts, confidential: request.confidential };
+        Ok(Self {
+            submitter,
+            digest,
+            signature,
+            secret: request.secret,
+            allows_browsers,
+            restrictions,
+        })
     }
 
-    /// The engine's command and the blobs that it lacks, or `None` if the manifest is missing.
+    /// The engine's command and the blobs that it lacks, or `None` if the manifest is missing. A
+    /// blob that the caller may not read counts as missing.
     pub(super) async fn load(
         &self,
         shared: &Shared,
+        access: &Access,
     ) -> Result<Option<(Submit, Vec<Digest>)>, Status> {
         let Self { digest, signature, .. } = *self;
         let stored = read_blob(&shared.blobs, digest, move |blobs| load(blobs, digest)).await?;
-        let Some(StoredManifest { manifest, missing, bytes }) = stored else { return Ok(None) };
+        let Some(StoredManifest { manifest, mut missing, bytes }) = stored else { return Ok(None) };
+        let blobs = manifest.as_ref().map(manifest_blobs).unwrap_or_default();
+        let readers = Readers::load(shared, [&blobs[..], &[digest]].concat()).await?;
+        let is_hidden = |blob: &Digest| readers.hides(blob, access.grant.caller());
+        if is_hidden(&digest) {
+            return Ok(None);
+        }
+        missing.extend(blobs.into_iter().filter(is_hidden));
+        missing.sort_unstable();
+        missing.dedup();
+        let mut keys = self.restrictions.clone();
+        keys.confidential =
+            keys.confidential.or_else(|| shared.config.jobs.confidential.then_some(true));
         let manifest = manifest.map_err(status::wire)?.with_browsers(self.allows_browsers);
+        let manifest = manifest.with_restrictions(keys);
         if matches!(manifest.role(), Role::Expansion(_)) {
             return Err(Status::invalid_argument(
                 "manifest: only a coordinator creates expansions",
@@ -116,12 +144,19 @@ pub(super) async fn create(
     submit: Submit,
     source: Option<JobId>,
 ) -> Result<v1::SubmitReply, Status> {
+    let blobs = [manifest_blobs(&submit.manifest), vec![submit.digest]].concat();
+    let restricted = Readers::load(shared, blobs).await?.into_restricted();
+    let is_confidential = submit.manifest.restrictions().resolve().is_confidential;
     let reply = match source {
         Some(source) => reuse::extend(shared, submit, source).await?,
         None => shared.engine.call(Command::Submit(Box::new(submit))).await?,
     };
     match reply {
         Reply::Submitted { job, is_new } => {
+            // Hosts with a lease can read them meanwhile.
+            if !is_confidential {
+                blob_access::change(shared, &restricted, ReaderChange::OPEN).await?;
+            }
             let waits = view::forecast(shared, job).await?.waits.filter(Wait::needs_new_host);
             let cannot_end = waits.map_or_else(String::new, |wait| wait.to_string());
             Ok(v1::SubmitReply { job: job.0, existed: !is_new, missing: Vec::new(), cannot_end })

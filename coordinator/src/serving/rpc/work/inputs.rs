@@ -13,7 +13,7 @@ use crate::serving::rpc::access::Access;
 use crate::shared::{Shared, status};
 
 /// The maximum size of the inputs in one message.
-pub(super) const MESSAGE_BYTES: usize = 2 << 20;
+const MESSAGE_BYTES: usize = 2 << 20;
 
 /// The maximum size of the inputs in one lease. Workers write leases to their spool.
 const LEASE_BYTES: usize = 64 << 10;

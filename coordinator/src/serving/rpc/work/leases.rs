@@ -81,6 +81,7 @@ async fn describe(shared: &Shared, id: JobId, manifest: Digest) -> Result<v1::Le
         manifest_bytes: size,
         submitter: Bytes::copy_from_slice(&signer),
         signature: Bytes::copy_from_slice(&signature),
+        confidential: job.restrictions.is_confidential,
         submitter_name: account.map_or_else(String::new, |account| account.name),
     })
 }

@@ -7,8 +7,10 @@ use std::time::{Duration, Instant};
 use manyhands_core::api::command::{Outcome, Renewal, ReplicaReport};
 use manyhands_core::api::reply::Reported;
 use manyhands_core::base::digest::Digest;
-use manyhands_core::base::id::{HostId, ReplicaId};
+use manyhands_core::base::id::{HostId, JobId, ReplicaId};
 use manyhands_core::host::Host;
+use manyhands_core::internal::ReaderChange;
+use manyhands_core::internal::access::Caller;
 use manyhands_core::store::Store as _;
 use manyhands_core::unit::replica::CheckpointRef;
 use manyhands_proto::identity::PublicKey;
@@ -17,6 +19,7 @@ use manyhands_proto::v1::report;
 use manyhands_proto::{statement, v1};
 use tonic::Status;
 
+use crate::serving::rpc::blob_access::{self, Readers};
 use crate::shared::{Shared, stored_sizes, unexpected_reply};
 
 /// How stale the credit in an acknowledgement may be. It is only displayed.
@@ -79,6 +82,7 @@ pub(super) struct Validated {
 /// Checks the signatures of a batch, and that the blobs it refers to are stored.
 pub(super) async fn validate(
     shared: &Shared,
+    caller: &Caller,
     key: PublicKey,
     wire: v1::Reports,
 ) -> Result<Validated, Status> {
@@ -95,8 +99,8 @@ pub(super) async fn validate(
             Err(error) => refused.push(v1::RefusedReport { replica, reason: error.to_string() }),
         }
     }
-    let reports = check_blobs(shared, reports, &mut refused).await?;
-    let checkpoints = drop_missing_checkpoints(shared, checkpoints).await?;
+    let reports = check_blobs(shared, caller, reports, &mut refused).await?;
+    let checkpoints = drop_missing_checkpoints(shared, caller, checkpoints).await?;
     let submitted = reports.iter().map(|report| report.replica).collect();
     Ok(Validated { batch: Batch { number, submitted, refused }, reports, checkpoints })
 }
@@ -118,11 +122,12 @@ fn abort_checkpoint(message: &v1::Report) -> Option<CheckpointRef> {
 /// Keeps the reports whose blobs are stored with the declared sizes, and refuses the others.
 async fn check_blobs(
     shared: &Shared,
+    caller: &Caller,
     reports: Vec<ReplicaReport>,
     refused: &mut Vec<v1::RefusedReport>,
 ) -> Result<Vec<ReplicaReport>, Status> {
     let digests = reports.iter().flat_map(referenced_blobs).collect::<BTreeSet<_>>();
-    let sizes = stored_sizes(&shared.blobs, digests.into_iter().collect()).await?;
+    let (sizes, readers) = readable_sizes(shared, caller, digests.into_iter().collect()).await?;
     let mut complete = Vec::with_capacity(reports.len());
     for report in reports {
         let missing = referenced_blobs(&report).find(|digest| !sizes.contains_key(digest));
@@ -134,7 +139,43 @@ async fn check_blobs(
             Some(reason) => refused.push(refused_report(report.replica, reason)),
         }
     }
+    share_outputs(shared, &complete, &readers).await?;
     Ok(complete)
+}
+
+/// The sizes of those blobs that are stored and that the host may name, and their readers.
+async fn readable_sizes(
+    shared: &Shared,
+    caller: &Caller,
+    blobs: Vec<Digest>,
+) -> Result<(BTreeMap<Digest, u64>, Readers), Status> {
+    let mut sizes = stored_sizes(&shared.blobs, blobs.clone()).await?;
+    let readers = Readers::load(shared, blobs).await?;
+    sizes.retain(|blob, _| !readers.hides(blob, caller));
+    Ok((sizes, readers))
+}
+
+/// Lets the submitter of a confidential job read its outputs, and opens those of other jobs.
+async fn share_outputs(
+    shared: &Shared,
+    reports: &[ReplicaReport],
+    readers: &Readers,
+) -> Result<(), Status> {
+    let mut by_job = BTreeMap::<JobId, Vec<Digest>>::new();
+    for report in reports {
+        for blob in referenced_blobs(report).filter(|blob| readers.is_restricted(blob)) {
+            by_job.entry(report.replica.unit.job).or_default().push(blob);
+        }
+    }
+    for (id, blobs) in by_job {
+        let Some(job) = shared.read(move |store| store.job(id)).await? else { continue };
+        let change = match job.restrictions.is_confidential {
+            true => ReaderChange::Add(job.submitter),
+            false => ReaderChange::OPEN,
+        };
+        blob_access::change(shared, &blobs, change).await?;
+    }
+    Ok(())
 }
 
 /// Describes a wrong output size. Sizes must be right, since they count against the scientist's
@@ -165,10 +206,11 @@ fn referenced_blobs(report: &ReplicaReport) -> impl Iterator<Item = Digest> {
 /// Removes checkpoints that are not stored, since no host could resume from them.
 pub(super) async fn drop_missing_checkpoints(
     shared: &Shared,
+    caller: &Caller,
     mut renewals: Vec<Renewal>,
 ) -> Result<Vec<Renewal>, Status> {
     let digests = renewals.iter().filter_map(|renewal| Some(renewal.checkpoint?.digest));
-    let sizes = stored_sizes(&shared.blobs, digests.collect()).await?;
+    let (sizes, _) = readable_sizes(shared, caller, digests.collect()).await?;
     for renewal in &mut renewals {
         renewal.checkpoint = renewal.checkpoint.filter(|state| sizes.contains_key(&state.digest));
     }

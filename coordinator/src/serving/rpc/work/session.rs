@@ -60,6 +60,7 @@ pub(super) struct Session {
     pub(super) host: HostId,
     /// The key that signs the host's reports.
     pub(super) key: PublicKey,
+    pub(super) access: AccessWatch,
     pub(super) block: Option<AddressBlock>,
     pub(super) availability: AvailabilityForecast,
     /// The presence that was last sent to the engine.

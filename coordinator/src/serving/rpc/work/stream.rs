@@ -29,10 +29,10 @@ use super::reports::{Batch, Credit, Validated};
 use super::sent_leases::SentLeases;
 use super::session::{Caller, CommandResult, Outbound, OwnerChannel, Purpose, Session};
 use super::{claims, hello, leases, reports};
-use crate::auth::{AccessError, AccessWatch};
+use crate::auth::AccessError;
 use crate::engine::EngineError;
 use crate::serving::rpc::types::check_length;
-use crate::shared::{Shared, notices_for, status, unexpected_reply};
+use crate::shared::{BlobRequest, Shared, notices_for, status, unexpected_reply};
 
 /// With this many commands in flight, the stream is not read further.
 const IN_FLIGHT_MAX: usize = 8;
@@ -68,6 +68,7 @@ pub(super) async fn serve(
         shared,
         host: host.id,
         key: caller.key,
+        access: caller.access,
         block: caller.block,
         availability: AvailabilityForecast::ALWAYS,
         presence: Presence { host: host.id, slots: host.capabilities.slots, gives_back: false },
@@ -84,7 +85,7 @@ pub(super) async fn serve(
     session.announce_presence().await?;
     Box::pin(hello::welcome(&mut session, &host, greeting.held, greeting.claims)).await?;
     session.request_missed_assignment().await?;
-    let result = session.run(inbound, &caller.access).await;
+    let result = session.run(inbound).await;
     if session.owner.is_controlled && !superseded.is_cancelled() {
         Box::pin(session.store_status(v1::RemoteStatus::default())).await;
     }
@@ -97,7 +98,7 @@ pub(super) async fn serve(
 }
 
 impl Session {
-    async fn run(&mut self, mut inbound: Inbound, access: &AccessWatch) -> Result<(), Status> {
+    async fn run(&mut self, mut inbound: Inbound) -> Result<(), Status> {
         let draining = self.shared.draining.clone();
         let superseded = self.connection.superseded.clone();
         let mut is_draining = false;
@@ -116,7 +117,7 @@ impl Session {
                 () = superseded.cancelled() => {
                     return Err(Status::aborted("this host has opened a newer connection"));
                 }
-                () = access.changed() => Box::pin(self.check_access(access)).await?,
+                () = self.access.changed() => Box::pin(self.check_access()).await?,
                 message = inbound.try_next(), if can_submit => match message? {
                     Some(message) => Box::pin(self.handle_message(message)).await?,
                     None => break,
@@ -143,10 +144,8 @@ impl Session {
                 }
                 Some(Some(current)) = notices.next() => self.send_notices(current).await?,
                 Ok(()) = lost_blobs.changed() => {
-                    let request = lost_blobs.borrow_and_update().for_host(self.host);
-                    if let Some(request) = request {
-                        self.send(Out::LostBlobs(request)).await?;
-                    }
+                    let request = lost_blobs.borrow_and_update().clone();
+                    Box::pin(self.request_blobs(request)).await?;
                 }
                 Some(replicas) = self.connection.recalls.recv() => self.recall(replicas).await?,
                 () = self.demand.retry_due() => self.request_leases().await?,
@@ -167,8 +166,8 @@ impl Session {
 
     /// Fails if the host has lost its access. It is first told which reports were stored, and to
     /// stop its other units.
-    async fn check_access(&mut self, access: &AccessWatch) -> Result<(), Status> {
-        let Err(error) = access.check().await else { return Ok(()) };
+    async fn check_access(&mut self) -> Result<(), Status> {
+        let Err(error) = self.access.check().await else { return Ok(()) };
         if matches!(error, AccessError::Denied(_)) {
             while let Some((purpose, result)) = self.in_flight.next().await {
                 if matches!(purpose, Purpose::Report(_)) {
@@ -199,13 +198,16 @@ impl Session {
             Some(In::Renew(renew)) => {
                 check_length("renew.renewals", renew.renewals.len(), batch_max)?;
                 let renewals = convert::renewals(renew).map_err(status::wire)?;
-                let renewals = reports::drop_missing_checkpoints(&self.shared, renewals).await?;
+                let caller = self.access.grant().caller();
+                let renewals =
+                    reports::drop_missing_checkpoints(&self.shared, caller, renewals).await?;
                 self.renew(renewals).await
             }
             Some(In::Reports(wire)) => {
                 check_length("reports.reports", wire.reports.len(), batch_max)?;
                 let Validated { batch, reports, checkpoints } =
-                    reports::validate(&self.shared, self.key, wire).await?;
+                    reports::validate(&self.shared, self.access.grant().caller(), self.key, wire)
+                        .await?;
                 self.renew(checkpoints).await?;
                 if reports.is_empty() {
                     // The acknowledgement still keeps its position among the replies.
@@ -302,6 +304,18 @@ impl Session {
     async fn recall(&mut self, replicas: Vec<ReplicaId>) -> Result<(), Status> {
         let replicas = replicas.into_iter().map(Into::into).collect();
         self.send(Out::CallBack(v1::CallBack { replicas })).await
+    }
+
+    async fn request_blobs(&mut self, request: BlobRequest) -> Result<(), Status> {
+        let host = self.host;
+        if !request.asks(host) {
+            return Ok(());
+        }
+        // After an error, a later round asks again.
+        match self.shared.read(move |store| request.message(host, store)).await {
+            Ok(lost) if !lost.digests.is_empty() => self.send(Out::LostBlobs(lost)).await,
+            Ok(_) | Err(_) => Ok(()),
+        }
     }
 
     /// Sends the news, and the papers that this host computed for.

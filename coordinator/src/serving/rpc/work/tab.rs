@@ -1,7 +1,6 @@
 //! Serves a browser tab's socket: verifies its key, enrols it, and then runs a worker's stream.
 
 mod calls;
-mod readable;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -84,6 +83,7 @@ impl Tab {
             memory_bytes: declared.memory_bytes.min(browser::MEMORY_BYTES_MAX),
             os: BROWSER_OS.to_owned(),
             applies_raised_limits: false,
+            supports_confidential: false,
             ..declared
         };
         let enrol = Enrol {

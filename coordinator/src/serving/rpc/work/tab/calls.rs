@@ -15,10 +15,10 @@ use manyhands_proto::{convert, v1};
 use prost::Message as _;
 use tonic::Status;
 
-use super::readable::Readable;
 use crate::auth::engine_key;
 use crate::clock;
 use crate::serving::rpc::access::Access;
+use crate::serving::rpc::blob_access;
 use crate::serving::rpc::uploads::{Upload, Uploader};
 use crate::serving::rpc::work::{inputs, personal_data};
 use crate::shared::{Shared, read_blob, status};
@@ -30,14 +30,13 @@ pub(super) struct Calls {
     shared: Arc<Shared>,
     key: PublicKey,
     from: IpAddr,
-    readable: Readable,
     /// Unfinished uploads, keyed by digest and by the offset of the next part.
     uploads: VecDeque<((Digest, u64), Upload)>,
 }
 
 impl Calls {
     pub(super) fn new(shared: Arc<Shared>, key: PublicKey, from: IpAddr) -> Self {
-        Self { shared, key, from, readable: Readable::default(), uploads: VecDeque::new() }
+        Self { shared, key, from, uploads: VecDeque::new() }
     }
 
     pub(super) async fn handle(&mut self, request: Option<Request>) -> Result<Vec<u8>, Status> {
@@ -66,7 +65,7 @@ impl Calls {
     }
 
     async fn put(&mut self, part: v1::BlobPart) -> Result<(), Status> {
-        let v1::PutHead { digest, size_bytes } = part.head.unwrap_or_default();
+        let v1::PutHead { digest, size_bytes, .. } = part.head.unwrap_or_default();
         let digest = convert::digest("head.digest", &digest).map_err(status::wire)?;
         if size_bytes > TRANSFER_BYTES_MAX || part.data.len() > PART_BYTES_MAX {
             return Err(Status::invalid_argument("the output is too large for a browser"));
@@ -75,7 +74,12 @@ impl Calls {
         let upload = match position.and_then(|index| self.uploads.remove(index)) {
             Some((_, upload)) => upload,
             None if part.offset == 0 => {
-                let uploader = Uploader { key: self.key, from: self.from, is_tab: true };
+                let uploader = Uploader {
+                    key: self.key,
+                    from: self.from,
+                    is_tab: true,
+                    is_confidential: false,
+                };
                 Upload::begin(&self.shared, uploader, digest, size_bytes).await?
             }
             None => return Err(Status::aborted("the upload was interrupted: start it again")),
@@ -97,7 +101,7 @@ impl Calls {
                 "a browser tab must request between 1 and {PART_BYTES_MAX} bytes at a time"
             )));
         }
-        let is_leased = self.readable.contains(&self.shared, access.engine_key(), &digest).await?;
+        let is_leased = blob_access::is_leased(&self.shared, access, &digest).await?;
         access.grant.check(Object::Unit { is_leased }).map_err(|_denial| {
             Status::permission_denied("a browser may read only its own units' files")
         })?;
