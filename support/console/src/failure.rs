@@ -73,10 +73,13 @@ impl From<Status> for Failure {
             Code::InvalidArgument | Code::FailedPrecondition | Code::NotFound => {
                 Self::bad_input(message)
             }
-            Code::PermissionDenied | Code::Unauthenticated => Self::failed(message).hint(
-                "ask the operator for an invite: scientists use `manyhands join`, volunteers \
+            // Other denials, such as of a colleague's job, do not end with an invite.
+            Code::PermissionDenied | Code::Unauthenticated if message.contains("invite") => {
+                Self::failed(message).hint(
+                    "ask the operator for an invite: scientists use `manyhands join`, volunteers \
                      `manyhands worker --join`",
-            ),
+                )
+            }
             // Without a source, the status came from the coordinator, not the transport.
             Code::Unavailable if status.source().is_none() => {
                 Self::failed(format!("the coordinator is temporarily unavailable: {message}"))

@@ -263,6 +263,8 @@ impl Project {
             LinkEvent::Enrolled(host) => {
                 tracing::info!(host, "enrolled with the coordinator");
                 self.was_enrolled = true;
+                // Its owner can then sign in even if the host is never admitted.
+                self.state_files.write_address(&self.invite);
                 self.handle(Event::Enrolled(coordinator_name(&self.invite), host));
             }
             LinkEvent::Hello(reply) => {

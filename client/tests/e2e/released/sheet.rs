@@ -88,6 +88,8 @@ fn assert_recovery_code_adds_a_computer(grid: &mut Grid) {
     // Ada's invite was for one computer.
     grid.wait_until(|grid| grid.hosts().as_array().unwrap().len() > WORKERS.len());
     assert_eq!(grid.host("laptop")["awaits_approval"], true);
+    grid.wait_until(|grid| grid.path("laptop/joined-address").exists());
+    assert!(grid.ok(&["worker", "site", "--data", &grid.text("laptop")]).contains("/login/"));
     let (laptop, data) = (grid.host("laptop")["id"].to_string(), grid.text("coordinator"));
     grid.ok(&["host", "approve", &laptop, "--data", &data]);
     grid.stop_worker("laptop");
