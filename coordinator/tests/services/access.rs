@@ -15,7 +15,7 @@ use prost::Message as _;
 use prost_types::FileDescriptorSet;
 use tonic::Code;
 
-use self::probes::{Probe, Target};
+use self::probes::{Outcome, Probe, Target};
 use self::world::{Mode, Persona, World};
 use crate::grid::{Grid, digest_bytes};
 use crate::tab::Tab;
@@ -67,14 +67,18 @@ async fn method_without_a_rule_is_denied_even_to_the_coordinator() {
     grid.stop().await;
 }
 
-/// What the table says, for the kinds that the test has declared for this caller.
-fn is_allowed(world: &World, persona: &Persona, probe: &Probe) -> bool {
+/// Whether an outcome is what the table says, for the kinds that the test declared for the caller.
+fn is_expected(outcome: Outcome, world: &World, persona: &Persona, probe: &Probe) -> bool {
     let kinds = persona.kinds_for(probe.target, world.mode);
     let is_hidden = world.mode == Mode::Confidential
         && matches!(probe.target, Target::Job | Target::Blob)
         && !kinds.intersects(Kinds::ENTITLED);
     let mut rules = [rules::find(probe.name).unwrap()].into_iter().chain(probe.second_rule);
-    !is_hidden && rules.all(|rule| rule.allowed.intersects(kinds))
+    match rules.all(|rule| rule.allowed.intersects(kinds)) {
+        true if is_hidden => outcome == Outcome::Hidden,
+        true => outcome == Outcome::Allowed,
+        false => outcome != Outcome::Allowed,
+    }
 }
 
 async fn try_every_cell(mode: Mode) {
@@ -82,9 +86,9 @@ async fn try_every_cell(mode: Mode) {
     let mut wrong = Vec::new();
     for (number, persona) in personas.iter().enumerate() {
         for probe in probes::all(&world, persona) {
-            let outcome = probe.send(&world, persona, number).await;
-            if outcome.is_allowed != is_allowed(&world, persona, &probe) {
-                wrong.push(format!("{}, {}: {}", persona.name, probe.name, outcome.text));
+            let (outcome, text) = probe.send(&world, persona, number).await;
+            if !is_expected(outcome, &world, persona, &probe) {
+                wrong.push(format!("{}, {}: {text}", persona.name, probe.name));
             }
         }
     }
@@ -128,7 +132,7 @@ async fn tab_calls_are_only_for_tabs_and_their_leases() {
     assert_eq!(names.map(str::to_owned).collect::<BTreeSet<_>>(), tab_calls());
     for (name, call, is_for_all_tabs) in calls {
         let is_allowed = |result: Result<_, _>| {
-            result.map_or_else(|status| !probes::is_denial(&status, Target::Unit), |_data| true)
+            result.err().is_none_or(|it| Outcome::of(&it, Target::Unit) == Outcome::Allowed)
         };
         assert!(is_allowed(holder.call(call.clone()).await), "{name}");
         assert_eq!(is_allowed(other.call(call).await), is_for_all_tabs, "{name}");

@@ -12,10 +12,11 @@ use manyhands_core::internal::{
     ForecastCommand, ForecastReply, RestrictionError, RestrictionKeys, SetGroup,
 };
 use manyhands_core::job::policy::Policy;
+use manyhands_core::query::Subject;
 use manyhands_core::schedule::forecast::Wait;
 
 use crate::scenarios::audits::trusted_hosts;
-use crate::scenarios::grid::{Grid, confidence_policy, draft, quorum_of, submission};
+use crate::scenarios::grid::{Grid, confidence_policy, draft, host_error, quorum_of, submission};
 use crate::scenarios::linking::{join, new_code};
 use crate::scenarios::reusing::extension;
 use crate::scenarios::self_assigned::claim;
@@ -200,4 +201,16 @@ fn confidential_job_goes_to_no_old_worker_and_is_never_self_assigned() {
     assert_eq!(grid.lease(old, 1), []);
     assert!(matches!(claim(&mut grid, hosts[0], job, &[8], "42"), Reply::Refused(_)));
     assert_eq!(grid.lease_one(hosts[0]).replica.unit.job, job);
+}
+
+#[test]
+fn host_error_in_a_confidential_job_is_shown_only_with_its_unit() {
+    let mut grid = Grid::new();
+    let host = grid.host();
+    let unit = submit(&mut grid, 1, quorum_of(1), confidential()).unit(0);
+    let replica = grid.lease_one(host).replica;
+    grid.report(host, replica, host_error("cannot write jane-doe.txt"));
+    let [of_host, of_unit] = [Subject::Host(host), Subject::Unit(unit)].map(|it| grid.why(it));
+    assert!(of_host.contains("confidential") && !of_host.contains("jane"), "{of_host}");
+    assert!(of_unit.contains("jane-doe.txt"), "{of_unit}");
 }

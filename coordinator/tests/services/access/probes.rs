@@ -31,9 +31,13 @@ pub(super) struct Probe {
     message: Vec<u8>,
 }
 
-pub(super) struct Outcome {
-    pub(super) is_allowed: bool,
-    pub(super) text: String,
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Outcome {
+    /// It may still have failed for another reason.
+    Allowed,
+    Denied,
+    /// The object is said not to exist.
+    Hidden,
 }
 
 /// The probes for all rows. Those that end the caller's session or erase its host come last.
@@ -116,20 +120,23 @@ fn with_objects(world: &World) -> Vec<Probe> {
 
 impl Probe {
     /// `number` gives each caller an address, and so a rate limit, of its own on the site.
-    pub(super) async fn send(&self, world: &World, persona: &Persona, number: usize) -> Outcome {
+    pub(super) async fn send(
+        &self,
+        world: &World,
+        persona: &Persona,
+        number: usize,
+    ) -> (Outcome, String) {
         if self.name.contains(' ') {
             return self.visit(world, persona, number).await;
         }
         let response = grpc::call(persona.channel.clone(), self.name, self.message.clone());
         match async { response.await?.message().await }.await {
-            Ok(_first) => Outcome { is_allowed: true, text: "allowed".to_owned() },
-            Err(status) => {
-                Outcome { is_allowed: !is_denial(&status, self.target), text: status.to_string() }
-            }
+            Ok(_first) => (Outcome::Allowed, "allowed".to_owned()),
+            Err(status) => (Outcome::of(&status, self.target), status.to_string()),
         }
     }
 
-    async fn visit(&self, world: &World, persona: &Persona, number: usize) -> Outcome {
+    async fn visit(&self, world: &World, persona: &Persona, number: usize) -> (Outcome, String) {
         let (method, route) = self.name.split_once(' ').unwrap();
         let path = route
             .replace("{job}", &world.finished_job.to_string())
@@ -149,28 +156,30 @@ impl Probe {
         let (stream, mut bytes) = (persona.visitor.send(method, &path, &headers, form), Vec::new());
         stream.await.take(bytes_max as u64).read_to_end(&mut bytes).await.unwrap();
         let response = String::from_utf8_lossy(&bytes);
-        let is_denied = match status(&response) {
+        let outcome = match status(&response) {
             // The sign-in pages use this code for an invalid link or code.
-            403 => !route.starts_with("/login") || response.contains("sign in first"),
-            404 => self.target != Target::None,
+            403 if !route.starts_with("/login") || response.contains("sign in first") => {
+                Outcome::Denied
+            }
+            404 if self.target != Target::None => Outcome::Hidden,
             429 => panic!("{path} was not tried"),
-            _ => false,
+            _ => Outcome::Allowed,
         };
-        Outcome { is_allowed: !is_denied, text: format!("status {}", status(&response)) }
+        (outcome, format!("status {}", status(&response)))
     }
 }
 
-/// An object that the caller may not know of is said not to exist.
-pub(super) fn is_denial(status: &Status, target: Target) -> bool {
-    let says = |text| status.message().contains(text);
-    match status.code() {
-        // Anybody may try to join, but the probes have no invite.
-        Code::PermissionDenied | Code::Unauthenticated => !says("does not recognise this invite"),
+impl Outcome {
+    pub(super) fn of(status: &Status, target: Target) -> Self {
+        let says = |text: &str| status.message().contains(text);
         // These denials can end without a new key.
-        Code::FailedPrecondition => {
-            says("has not joined") || says("awaits approval") || says("no longer assigned")
+        let temporary = ["has not joined", "awaits approval", "no longer assigned"];
+        match status.code() {
+            // Anybody may try to join, but the probes have no invite.
+            Code::PermissionDenied if !says("does not recognise this invite") => Self::Denied,
+            Code::FailedPrecondition if temporary.into_iter().any(says) => Self::Denied,
+            Code::NotFound if target != Target::None => Self::Hidden,
+            _ => Self::Allowed,
         }
-        Code::NotFound => target != Target::None,
-        _ => false,
     }
 }
