@@ -102,13 +102,15 @@ pub(crate) async fn invite(
     address: &Invite,
     request: v1::InviteRequest,
 ) -> Result<Invite, Failure> {
-    let has_group = !request.group.is_empty();
-    let reply = session.admin().invite(request).await?.into_inner();
-    if has_group && reply.group.is_empty() {
-        return Err(
-            Failure::failed("the coordinator is too old for groups").hint("update it first")
-        );
+    // An older coordinator would create the invite without its group.
+    if !request.group.is_empty()
+        && let Err(status) = session.confidentiality().defaults(v1::DefaultsRequest {}).await
+        && status.code() == tonic::Code::Unimplemented
+    {
+        let failure = Failure::failed("the coordinator is too old for groups");
+        return Err(failure.hint("update it first"));
     }
+    let reply = session.admin().invite(request).await?.into_inner();
     let token: Token = reply.token.parse().map_err(failure::invalid_response)?;
     match address.endpoint() {
         Endpoint::Pinned { address, key } => Ok(Invite::new(address.clone(), *key, Some(token))),

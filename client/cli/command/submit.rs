@@ -83,7 +83,7 @@ impl Submit {
         options.reuse = self.reuse.filter(|_| workflow.is_plain_job());
         let submitting = submission::submit_workflow(&session, &identity, &workflow, &options);
         let (reply, uploads) = Box::pin(submitting).await.map_err(failure::submit)?;
-        let needs_previous = self.dry_run || !(self.json || self.fresh);
+        let needs_previous = self.dry_run || !self.json;
         let previous = reply.previous.filter(|_| needs_previous);
         let previous = reuse::Previous::load(&session, previous).await;
         if self.dry_run {
@@ -107,7 +107,7 @@ impl Submit {
         }
         self.print_running(context, &reply.running);
         if !self.json {
-            print_confidentiality(context, &state);
+            print_confidentiality(context, &state, reply.previous.filter(|_| previous.is_open()));
             self.print_hints(context, &workflow, &submitted, &previous);
         }
         if self.watch {
@@ -178,7 +178,7 @@ impl Submit {
 }
 
 /// Says who can read a confidential job. The grid's default may have made it one.
-fn print_confidentiality(context: &Context, job: &v1::Job) {
+fn print_confidentiality(context: &Context, job: &v1::Job, open_version: Option<u64>) {
     if !job.confidential {
         return;
     }
@@ -190,6 +190,12 @@ fn print_confidentiality(context: &Context, job: &v1::Job) {
              limits that to a group"
         }
     });
+    if let Some(earlier) = open_version {
+        context.terminal.note(&format!(
+            "warning: job {earlier}, the earlier version, is not confidential, and members can \
+             read the files that both have; `manyhands delete {earlier}` stops them finding those"
+        ));
+    }
 }
 
 /// Reads a job file with or without stages, and the manifests of the submitted jobs that it reads.

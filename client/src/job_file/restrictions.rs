@@ -21,6 +21,22 @@ pub(super) fn check_file(source: &SourceText, file: &RawJob) -> Result<(), JobFi
     }
 }
 
+/// Checks that a stage which reads another, under this name, says where its outputs may go.
+pub(super) fn check_reader(
+    source: &SourceText,
+    reader: &RawJob,
+    (name, read): (&Spanned<String>, &RawJob),
+) -> Result<(), JobFileError> {
+    let group = keys(source, read)?.resolve().group.filter(|_| reader.hosts.is_none());
+    let Some(group) = group else { return Ok(()) };
+    let problem = format!(
+        "the stage `{}` runs only on the group `{group}`; give the stage that reads it `hosts = \
+         \"{group}\"`, or `hosts = \"*\"` to let any host read those outputs",
+        name.get_ref()
+    );
+    Err(source.error(name.span(), Problem::Toml(problem)))
+}
+
 pub(super) fn keys(source: &SourceText, job: &RawJob) -> Result<RestrictionKeys, JobFileError> {
     let parse = |key: &Spanned<String>| {
         let invalid =

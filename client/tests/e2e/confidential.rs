@@ -147,4 +147,9 @@ fn operator_can_make_confidential_the_default() {
     let outsider = Outsider::new(&grid, "eve/key");
     assert_eq!(leaks(&grid, &outsider, MARKER), BTreeSet::new());
     assert!(leaks(&grid, &outsider, CONTROL).contains("Blobs/Get"));
+
+    let reader = format!("name = 'reader'\nmodule = '{CONTROL}.wasm'\ninput = [{{ job = 1 }}]");
+    fs::write(grid.path("job.toml"), reader).unwrap();
+    let refusal = grid.fails(2, &["submit", &grid.text("job.toml"), "--dry-run"]);
+    assert!(refusal.contains("reads job 1, which runs only on the group `lab`"), "{refusal}");
 }

@@ -14,7 +14,8 @@ const NEEDS_SERVERS: &str = "it needs servers; `deploy/cluster/check.sh` runs it
 const NEEDS_RUNTIMES: &str = "it needs our Python runtimes; `.ci/full python` runs it";
 
 /// Commands that are not run here, and why.
-const SKIPPED: [(&str, &str); 36] = [
+const SKIPPED: [(&str, &str); 37] = [
+    ("manyhands host approve 9 --data grid", "it needs a recovery code; `released` approves one"),
     ("manyhands python add astropy biopython", NEEDS_RUNTIMES),
     ("manyhands python add kernels.pyx", NEEDS_RUNTIMES),
     ("manyhands python add ./my-project", NEEDS_RUNTIMES),
@@ -214,20 +215,7 @@ fn documented_commands_work() {
     reader.run("manyhands ledger verify ledger.jsonl --key KEY");
     run_workflow(&mut reader, &short);
 
-    let listed = reader.run("manyhands scientists --data grid");
-    assert!(listed.contains("STORED"), "{listed}");
-    let set_quota = "manyhands scientist NAME-OR-KEY --share 2 --jobs 10 --units 500 \
-        --stored '50 GB' --data grid";
-    assert!(reader.run(set_quota).contains("of 500"));
-    let grant_role = "manyhands scientist NAME-OR-KEY --role operate --data grid";
-    assert!(reader.run(grant_role).contains("operate"));
-    assert!(reader.run("manyhands log --data grid").contains("granted the role `operate`"));
-    reader.run("manyhands invite --data grid --uses 40 --expires never");
-    let invites = reader.run("manyhands invites --data grid");
-    reader.id = invites.lines().nth(1).unwrap().split(' ').next().unwrap().to_owned();
-    reader.run("manyhands revoke invite ID --data grid");
-    reader.run("manyhands revoke host 7 --reason 'the machine was sold' --data grid");
-    reader.run("manyhands revoke scientist NAME-OR-KEY --data grid");
+    administer(&mut reader);
     reader.run("manyhands coordinator scrub --data grid");
     reader.run("manyhands coordinator backup backup --data grid");
     reader.run("manyhands coordinator restore backup --data again");
@@ -256,6 +244,26 @@ fn documented_commands_work() {
         reader.documented, covered,
         "each command of the pages is run here, or skipped with a reason"
     );
+}
+
+/// Manages scientists, invites and hosts.
+fn administer(reader: &mut Reader) {
+    let listed = reader.run("manyhands scientists --data grid");
+    assert!(listed.contains("STORED"), "{listed}");
+    let set_quota = "manyhands scientist NAME-OR-KEY --share 2 --jobs 10 --units 500 \
+        --stored '50 GB' --data grid";
+    assert!(reader.run(set_quota).contains("of 500"));
+    let grant_role = "manyhands scientist NAME-OR-KEY --role operate --data grid";
+    assert!(reader.run(grant_role).contains("operate"));
+    assert!(reader.run("manyhands log --data grid").contains("granted the role `operate`"));
+    reader.run("manyhands invite --data grid --uses 40 --expires never");
+    let invites = reader.run("manyhands invites --data grid");
+    reader.id = invites.lines().nth(1).unwrap().split(' ').next().unwrap().to_owned();
+    reader.run("manyhands revoke invite ID --data grid");
+    reader.run("manyhands invite --data grid --uses 40 --group lab");
+    reader.run("manyhands host group 1 2 --to lab --data grid");
+    reader.run("manyhands revoke host 7 --reason 'the machine was sold' --data grid");
+    reader.run("manyhands revoke scientist NAME-OR-KEY --data grid");
 }
 
 /// Runs a workflow of two stages with the program of `job_file`, as job 5.

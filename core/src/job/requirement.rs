@@ -94,6 +94,9 @@ pub enum Misfit {
     /// The job is confidential, and the worker would share its files.
     #[error("it is confidential, which browser tabs and workers before 0.4 do not support")]
     Confidential,
+    /// Stands for any other reason in a confidential job, where any member may ask.
+    #[error("it is confidential, so only `manyhands why` about the job itself gives the reason")]
+    Undisclosed,
 }
 
 impl Capabilities {

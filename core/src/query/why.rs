@@ -13,6 +13,7 @@ use crate::host::errors::one_line;
 use crate::host::{Decided, Host};
 use crate::internal::HostList;
 use crate::job::order::Order;
+use crate::job::requirement::Misfit;
 use crate::job::{Job, JobState};
 use crate::schedule::forecast::Wait;
 use crate::store::{Store, StoreError};
@@ -356,7 +357,8 @@ fn idle_reason(store: &dyn Store, host: &Host, now: Timestamp) -> Result<Option<
             _ if job.is_paused() => {}
             // Any member may ask about a host.
             Err(_) if job.restrictions.is_confidential && idle == Idle::NoJobs => {
-                idle = Idle::NothingLeft;
+                idle =
+                    Idle::NothingFits(host.may_receive(job).err().unwrap_or(Misfit::Undisclosed));
             }
             Err(misfit) if idle == Idle::NoJobs => idle = Idle::NothingFits(misfit),
             Err(_) => {}

@@ -199,6 +199,7 @@ fn confidential_job_goes_to_no_old_worker_and_is_never_self_assigned() {
     let old = grid.enrol(old);
     let job = submit(&mut grid, 9, confidence_policy(), confidential());
     assert_eq!(grid.lease(old, 1), []);
+    assert!(grid.why(Subject::Host(old)).contains("workers before 0.4"));
     assert!(matches!(claim(&mut grid, hosts[0], job, &[8], "42"), Reply::Refused(_)));
     assert_eq!(grid.lease_one(hosts[0]).replica.unit.job, job);
 }

@@ -239,7 +239,7 @@ layouts! {
         Kind { Command, Step, }
         Misfit {
             Memory { needed_bytes, offered_bytes }, Profile { needed }, RaisedLimits, Browser,
-            Group, Confidential,
+            Group, Confidential, Undisclosed,
         }
         Wait {
             Held(a), Reusing(a), Source(a), Paused, NoHost, Misfit(a),

@@ -110,6 +110,7 @@ pub(super) struct Resume {
 
 impl Action {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
+        let is_restore = matches!(self, Self::Restore(_));
         let mut meter = Meter::new(context.terminal);
         let mut show = |progress| meter.show(progress);
         let (copied, verb, folder) = match self {
@@ -163,6 +164,12 @@ impl Action {
             copied => (copied.map_err(failure::backup)?, Vec::new()),
         };
         context.terminal.line(&format!("{verb} to {}: {copied}", folder.display()))?;
+        if is_restore {
+            context.terminal.line(
+                "access rights are as they were at the time of the backup: repeat any later \
+                 revocation, or change of a role or group, before the grid gets new jobs",
+            )?;
+        }
         report_problems(context, &problems, "everything else was copied, and the copy can be used")
     }
 }

@@ -34,6 +34,11 @@ impl Previous {
         Self(stages)
     }
 
+    /// Whether other members can read it.
+    pub(super) fn is_open(&self) -> bool {
+        self.0.iter().any(|(job, _)| !job.confidential)
+    }
+
     fn stage(&self, manifest: &Manifest) -> Option<&(v1::Job, Manifest)> {
         self.0.iter().find(|(job, _)| job.name == manifest.draft().name)
     }

@@ -202,3 +202,13 @@ fn errors_use_job_file_keys() {
         check(&folder, text, line, expected);
     }
 }
+
+#[test]
+fn restrictions_cannot_be_dropped_by_omission() {
+    let folder = Folder::new();
+    let stages = "[[stage]]\nname = 'a'\nhosts = 'lab'\n[[stage]]\nname = 'b'\nstdin.stage = 'a'";
+    check(&folder, stages, 8, "the stage `a` runs only on the group `lab`");
+    check(&folder, "[[stage]]\nname = 'a'\nconfidential = true", 5, "the whole workflow");
+    check(&folder, "confidential = true\npublic.title = 'x'", 3, "cannot have a [public] table");
+    check(&folder, "hosts = 'lab*'", 3, "a group's name");
+}

@@ -110,6 +110,7 @@ fn sort_by_dependency(
                 };
                 return Err(source.error(name.span(), error.into()));
             };
+            restrictions::check_reader(source, stage, (&name, &stages[number].1))?;
             Ok((number, name))
         };
         let sources = stage.origins().into_iter().filter_map(|input| input.stage);

@@ -7,6 +7,7 @@ use manyhands_core::job::Job;
 use manyhands_core::store::Store as _;
 use manyhands_net::link;
 use manyhands_proto::identity::PublicKey;
+use manyhands_store::SqlStore;
 use tonic::{Request, Status};
 
 use crate::auth::engine_key;
@@ -49,17 +50,21 @@ impl Access {
         self.grant.caller().check(rule, object).map_err(status::denied)
     }
 
-    /// Checks the jobs that a submission reads, extends or groups. The engine refuses unknown ones.
-    pub(super) async fn check_own_jobs(
+    /// Loads and checks the jobs that a submission reads, extends or groups. Unknown ones are left
+    /// out, for the engine to refuse.
+    pub(super) async fn own_jobs(
         &self,
         shared: &Shared,
         ids: Vec<JobId>,
-    ) -> Result<(), Status> {
+    ) -> Result<Vec<Job>, Status> {
         if ids.is_empty() {
-            return Ok(());
+            return Ok(Vec::new());
         }
-        let load = shared.read(move |store| ids.into_iter().map(|id| store.job(id)).collect());
-        let jobs: Vec<Option<Job>> = load.await?;
-        jobs.iter().flatten().try_for_each(|job| self.check(rules::OWN_JOB, Object::Job(job)))
+        let load = move |store: &SqlStore| {
+            ids.into_iter().filter_map(|id| store.job(id).transpose()).collect()
+        };
+        let jobs: Vec<Job> = shared.read(load).await?;
+        jobs.iter().try_for_each(|job| self.check(rules::OWN_JOB, Object::Job(job)))?;
+        Ok(jobs)
     }
 }

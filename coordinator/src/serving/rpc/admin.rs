@@ -62,7 +62,6 @@ impl v1::admin_server::Admin for Admin {
         if group.is_some() && role == Role::Scientist {
             return Err(Status::invalid_argument("only an invite for workers can have a group"));
         }
-        let name = group.as_ref().map(ToString::to_string).unwrap_or_default();
         let token = clock::fresh_token().map_err(|error| Status::unavailable(error.to_string()))?;
         let expires_at = match request.expires_at_ms {
             0 => Timestamp(u64::MAX),
@@ -71,7 +70,7 @@ impl v1::admin_server::Admin for Admin {
         let digest = Digest::of(token.as_bytes());
         let invite = Invite { token: digest, role, group, uses_left: request.uses_max, expires_at };
         self.apply(by, Command::Invite(invite), Reply::Invited).await?;
-        Ok(Response::new(v1::InviteReply { token, group: name }))
+        Ok(Response::new(v1::InviteReply { token }))
     }
 
     async fn hosts(&self, request: Request<v1::HostsRequest>) -> RpcResult<v1::HostsReply> {

@@ -108,7 +108,7 @@ impl v1::jobs_server::Jobs for Jobs {
         let access = Access::of(&request)?;
         let v1::DefineWorkflowRequest { stages } = request.into_inner();
         let ids = stages.iter().take(STAGES_MAX).map(|stage| JobId(stage.job));
-        access.check_own_jobs(&self.0, ids.collect()).await?;
+        access.own_jobs(&self.0, ids.collect()).await?;
         let stages = stages.into_iter().map(|stage| (JobId(stage.job), stage.temporary));
         let job = workflow::define(&self.0, &access, None, stages.collect()).await?;
         Ok(Response::new(v1::DefineWorkflowReply { job: job.0 }))

@@ -75,7 +75,7 @@ pub(crate) async fn handle(cx: &Context) -> PageResult {
     let jobs = cx.site.grid.jobs();
     match action {
         "publish" | "describe" | "cite" if access.job.restrictions.is_confidential => {
-            return Err(cx.forbidden());
+            return Err(Status::failed_precondition(cx.t("A confidential job cannot be shown.")));
         }
         "cancel" => drop(jobs.cancel(cx.request("Jobs/Cancel", v1::CancelRequest { job })?).await?),
         "hold" | "release" => {

@@ -6,9 +6,11 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use manyhands_core::api::command::{ReuseMode, Submit, SubmitOptions};
+use manyhands_core::api::refusal::Refusal;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::JobId;
 use manyhands_core::base::limits::{READERS_MAX, STAGES_MAX};
+use manyhands_core::job::Job;
 use manyhands_core::query::{Preview, Versions};
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::v1::{self, submit_plan_reply, submit_plan_request};
@@ -18,7 +20,7 @@ use tonic::Status;
 use super::submit::{self, Submission, UNSIGNED};
 use super::{index, versions, workflow};
 use crate::serving::rpc::access::Access;
-use crate::shared::Shared;
+use crate::shared::{Shared, status};
 
 /// Submits the stages of a request, each of which the caller has signed.
 pub(super) async fn submit_signed(
@@ -82,12 +84,13 @@ async fn submit(
     submissions: Vec<Submission>,
 ) -> Result<v1::SubmitPlanReply, Status> {
     let named = request.sources.iter().chain(&request.extends).copied().map(JobId);
-    by.check_own_jobs(shared, named.collect()).await?;
+    let named = by.own_jobs(shared, named.collect()).await?;
     let (stages, missing) = load(shared, by, &request, submissions).await?;
     if !missing.is_empty() {
         let missing = submit::missing_reply(&missing).missing;
         return Ok(v1::SubmitPlanReply { missing, ..Default::default() });
     }
+    check_restrictions(&stages, &named)?;
     let name = match stages.as_slice() {
         [only] if only.manifest.plan().is_none() => only.manifest.draft().name.clone(),
         _ => request.name.clone(),
@@ -115,6 +118,19 @@ async fn submit(
     (reply.job, reply.stages) = plan.create(shared, stages).await?;
     shared.stage_deferred.notify_one();
     Ok(reply)
+}
+
+/// The engine checks this too, but not in a dry run, and only after it has created earlier stages.
+fn check_restrictions(stages: &[Submit], named: &[Job]) -> Result<(), Status> {
+    for stage in stages {
+        let sources = stage.manifest.sources();
+        for source in named.iter().filter(|job| sources.contains(&job.manifest)) {
+            let checked =
+                stage.manifest.restrictions().check_source(source.id, &source.restrictions);
+            checked.map_err(|error| status::refused(&Refusal::Restriction(error)))?;
+        }
+    }
+    Ok(())
 }
 
 /// Returns the engine's command for each stage, and the blobs that are missing.

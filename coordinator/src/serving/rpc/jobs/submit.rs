@@ -44,7 +44,7 @@ pub(super) async fn submit(
     request: v1::SubmitRequest,
     options: Options,
 ) -> Result<v1::SubmitReply, Status> {
-    access.check_own_jobs(shared, Vec::from_iter(options.source)).await?;
+    access.own_jobs(shared, Vec::from_iter(options.source)).await?;
     let submission = Submission::verify(access.key, request, options.allows_browsers)?;
     let Some((submit, missing)) = submission.load(shared, access).await? else {
         return Ok(missing_reply(&[submission.digest]));
