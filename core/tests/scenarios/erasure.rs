@@ -92,7 +92,7 @@ fn erasure_removes_personal_data() {
     (left.slots, left.memory_bytes) = (0, 0);
     left.profiles.clear();
     left.os.clear();
-    left.applies_raised_limits = false;
+    (left.applies_raised_limits, left.supports_confidential) = (false, false);
     let bare = Host {
         nickname: String::new(),
         capabilities: Arc::new(left),
