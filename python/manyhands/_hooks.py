@@ -5,13 +5,22 @@ from __future__ import annotations
 import atexit
 import os
 import weakref
-from typing import TYPE_CHECKING, List, Optional
+from typing import TYPE_CHECKING, List, Optional, Protocol
 
 if TYPE_CHECKING:
-    from ._grid import Grid
     from ._native import Link
 
-GRIDS: "weakref.WeakSet[Grid]" = weakref.WeakSet()
+
+class Connected(Protocol):
+    """What the hooks need of a grid."""
+
+    _link: Optional[Link]
+
+    def detach(self) -> None:
+        """Disconnects, and leaves the jobs running."""
+
+
+GRIDS: "weakref.WeakSet[Connected]" = weakref.WeakSet()
 """All live grids, for the exit and fork hooks."""
 
 
