@@ -196,7 +196,8 @@ fn a_newer_format_and_an_unverified_server_are_refused() {
     migrate(&any_name).unwrap();
     let (without_authority, _) = any_name.split_once("&sslrootcert").unwrap();
     assert!(migrate(without_authority).unwrap_err().to_string().contains("certificate"));
-    psql(&text, "insert into manyhands_format select generate_series(7, 99)");
+    let later_steps = "select generate_series(count(*) + 1, 99) from manyhands_format";
+    psql(&text, &format!("insert into manyhands_format {later_steps}"));
     assert!(migrate(&text).unwrap_err().to_string().contains("format 99"));
 }
 
