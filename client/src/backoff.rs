@@ -1,6 +1,7 @@
-//! Exponential backoff for requests that exceed the coordinator's rate limit for a key.
+//! Retries: of requests that exceed the coordinator's rate limit, and of interrupted transfers.
 
-use std::time::Duration;
+use std::error::Error as _;
+use std::time::{Duration, Instant};
 
 use tonic::{Code, Status};
 
@@ -25,6 +26,43 @@ impl Backoff {
         if should_retry {
             tokio::time::sleep(self.0).await;
             self.0 *= 2;
+        }
+        should_retry
+    }
+}
+
+/// How long a transfer is retried without progress. The coordinator may be restarting, or may not
+/// have noticed yet that the earlier connection is dead.
+const STALL_MAX: Duration = Duration::from_secs(60);
+
+/// The same before any progress, when the coordinator is more likely to be down.
+const FIRST_STALL_MAX: Duration = Duration::from_secs(5);
+
+/// The delay between two attempts without progress.
+const RECONNECT_DELAY: Duration = Duration::from_millis(500);
+
+/// Decides whether to continue a transfer after its connection was lost.
+#[derive(Debug, Default)]
+pub(crate) struct Resumption {
+    position: u64,
+    stalled_since: Option<Instant>,
+}
+
+impl Resumption {
+    /// Waits if necessary, and returns `true` if a transfer that is at `position` should continue.
+    pub(crate) async fn should_continue(&mut self, status: &Status, position: u64) -> bool {
+        if status.source().is_none() && status.code() != Code::Aborted {
+            return false;
+        }
+        if position > self.position {
+            *self = Self { position, stalled_since: None };
+            return true;
+        }
+        let stall_max = if self.position > 0 { STALL_MAX } else { FIRST_STALL_MAX };
+        let should_retry =
+            self.stalled_since.get_or_insert_with(Instant::now).elapsed() < stall_max;
+        if should_retry {
+            tokio::time::sleep(RECONNECT_DELAY).await;
         }
         should_retry
     }

@@ -18,7 +18,7 @@ use tokio::fs::{self, File};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tonic::{Code, Response, Status, Streaming};
 
-use crate::backoff::Backoff;
+use crate::backoff::{Backoff, Resumption};
 use crate::direct::{self, Transfers};
 use crate::overwrite::rename_to_backup;
 
@@ -209,18 +209,31 @@ async fn receive(
     }
     let open = File::options().create(true).append(true).open(partial).await;
     let mut file = open.map_err(io_error(partial))?;
-    if size < blob.size_bytes {
-        let mut chunks = open_stream(blobs, blob.digest, size).await?;
-        while let Some(chunk) = chunks.message().await? {
-            size += chunk.data.len() as u64;
-            if size > blob.size_bytes {
+    let (mut resumption, mut result) = (Resumption::default(), Ok(()));
+    while size < blob.size_bytes {
+        let append = async {
+            let mut chunks = open_stream(blobs, blob.digest, size).await?;
+            while let Some(chunk) = chunks.message().await? {
+                size += chunk.data.len() as u64;
+                if size > blob.size_bytes {
+                    break;
+                }
+                hasher.update(&chunk.data);
+                file.write_all(&chunk.data).await.map_err(io_error(partial))?;
+            }
+            Ok(())
+        };
+        match append.await {
+            Err(DownloadError::Refused(status))
+                if resumption.should_continue(&status, size).await => {}
+            end => {
+                result = end;
                 break;
             }
-            hasher.update(&chunk.data);
-            file.write_all(&chunk.data).await.map_err(io_error(partial))?;
         }
     }
     file.flush().await.map_err(io_error(partial))?;
+    result?;
     if size != blob.size_bytes || Digest(hasher.finalize().into()) != blob.digest {
         return Err(DownloadError::Spoilt { digest: blob.digest });
     }

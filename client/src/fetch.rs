@@ -18,7 +18,9 @@ use manyhands_proto::v1::{self, unit_outputs};
 use self::index::Index;
 pub use self::outcome::{CHANGES_NAMED_MAX, FetchError, Fetched, REASONS_MAX, Reason, Unwritten};
 pub use self::update::{Destination, WorkflowFolder};
+use crate::backoff::Resumption;
 use crate::download::{self, ExpectedBlob, FileOutcome};
+use crate::fetched::WITHDRAWN;
 use crate::layout::{INDEX_FILE, LOST, Layout, TEMPORARY};
 use crate::local_names::LocalNames;
 use crate::session::Session;
@@ -83,28 +85,18 @@ pub async fn stage(
     destination: Destination,
     mut on_unit: impl FnMut(u32),
 ) -> Result<(Fetched, Vec<Unwritten>), FetchError> {
-    marker::claim(&destination.dir, manifest)?;
+    let _lock = marker::claim(&destination.dir, manifest)?;
     let (index, units_total) = (Index::create(&destination.dir, manifest)?, manifest.units_total());
     let fetched = Fetched { units_total, ..Fetched::default() };
     let mut fetch =
         Fetch { session, job, manifest, destination, index, fetched, unwritten: BTreeMap::new() };
-    let request = v1::OutputsRequest { job: job.id, from: 0 };
-    let (mut units, mut next) = (session.jobs().outputs(request).await?.into_inner(), 0);
-    while let Some(unit) = units.message().await? {
-        let number = unit.unit;
-        if number < next || number >= units_total {
-            return Err(FetchError::Order(number)); // duplicate or out of order
+    let (mut resumption, mut next) = (Resumption::default(), 0);
+    loop {
+        match fetch.units(&mut next, &mut on_unit).await {
+            Err(FetchError::Refused(status))
+                if resumption.should_continue(&status, next.into()).await => {}
+            result => break result?,
         }
-        next = number + 1;
-        match unit.end {
-            Some(unit_outputs::End::Canonical(canonical)) => fetch.unit(number, canonical).await?,
-            Some(unit_outputs::End::Failed(reason)) => {
-                fetch.index.add_failure(number, &reason)?;
-                fetch.fetched.record_failure(number, reason);
-            }
-            None => {}
-        }
-        on_unit(number);
     }
     let Fetch { index, mut fetched, unwritten, .. } = fetch;
     if index.finish()? {
@@ -128,6 +120,36 @@ struct Fetch<'a> {
 }
 
 impl Fetch<'_> {
+    /// Fetches the units from `next` on, and advances it.
+    async fn units(
+        &mut self,
+        next: &mut u32,
+        on_unit: &mut impl FnMut(u32),
+    ) -> Result<(), FetchError> {
+        let Destination { include_withdrawn, .. } = self.destination;
+        let request = v1::OutputsRequest { job: self.job.id, from: *next, include_withdrawn };
+        let mut units = self.session.jobs().outputs(request).await?.into_inner();
+        while let Some(unit) = units.message().await? {
+            let number = unit.unit;
+            if number < *next || number >= self.manifest.units_total() {
+                return Err(FetchError::Order(number)); // duplicate or out of order
+            }
+            match unit.end {
+                Some(unit_outputs::End::Canonical(canonical)) => {
+                    self.unit(number, canonical).await?
+                }
+                Some(unit_outputs::End::Failed(reason)) => {
+                    self.index.add_failure(number, &reason)?;
+                    self.fetched.record_failure(number, reason);
+                }
+                None => {}
+            }
+            *next = number + 1;
+            on_unit(number);
+        }
+        Ok(())
+    }
+
     async fn unit(
         &mut self,
         number: u32,
@@ -135,9 +157,10 @@ impl Fetch<'_> {
     ) -> Result<(), FetchError> {
         let temporary: BTreeSet<String> =
             std::mem::take(&mut canonical.temporary).into_iter().collect();
+        let is_withdrawn = canonical.is_withdrawn;
         let mut outputs = canonical_outputs(canonical)?;
         outputs.retain(is_kept);
-        if outputs.is_empty() {
+        if outputs.is_empty() && !is_withdrawn {
             self.index.add_unit_without_outputs(number)?;
         }
         let (layout, mut names) = (Layout::of(self.manifest), LocalNames::default());
@@ -156,7 +179,11 @@ impl Fetch<'_> {
                 false => fetch_file(session, dir, &path, output, fetched).await?,
             };
             fetched.files_temporary += u64::from(outcome == TEMPORARY);
+            let outcome = if is_withdrawn && outcome == DONE { WITHDRAWN } else { outcome };
             self.index.add_output(number, output, &path, outcome)?;
+        }
+        if is_withdrawn {
+            return Ok(());
         }
         let names: Vec<&str> = outputs.iter().map(|output| output.name.as_str()).collect();
         for (entry, output) in self.manifest.unwritten(number, &names, &self.job.optional) {

@@ -18,6 +18,9 @@ pub use self::error::FetchedError;
 use self::table::{Cells, Table};
 use crate::layout::{INDEX_FILE, MISSING, TEMPORARY};
 
+/// The outcome of an output whose unit was reopened.
+pub(crate) const WITHDRAWN: &str = "withdrawn";
+
 /// Verifies the files that `results.csv` in `dir` lists, and returns their combined digest. Other
 /// files are ignored. This function blocks.
 ///
@@ -91,6 +94,9 @@ struct Output {
 fn parse_output(cells: &Cells) -> Result<Option<Output>, String> {
     if cells.outcome == crate::layout::LOST {
         return Err(format!("`{}` was missing on the coordinator; fetch again", cells.file));
+    }
+    if cells.outcome == WITHDRAWN {
+        return Err(format!("`{}` was withdrawn; fetch again when the job has ended", cells.file));
     }
     if cells.outcome != "done" && cells.outcome != TEMPORARY {
         let is_failure = cells.outcome.starts_with("failed: ") || cells.outcome == MISSING;

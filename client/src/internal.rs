@@ -5,6 +5,7 @@
 use manyhands_net::link::Channel;
 use manyhands_proto::v1::confidentiality_client::ConfidentialityClient;
 
+use crate::fetch::Destination;
 use crate::job_file::JobFile;
 use crate::session::Session;
 
@@ -16,6 +17,10 @@ impl JobFile {
     pub fn warnings(&self) -> &[String] {
         &self.doubts
     }
+
+    pub(crate) fn add_warnings(&mut self, warnings: impl Iterator<Item = String>) {
+        self.doubts.extend(warnings);
+    }
 }
 
 impl Session {
@@ -23,5 +28,12 @@ impl Session {
     #[must_use]
     pub fn confidentiality(&self) -> ConfidentialityClient<Channel> {
         ConfidentialityClient::new(self.channel.clone())
+    }
+}
+
+impl Destination {
+    /// Also downloads the earlier results of reopened units, which `results.csv` marks.
+    pub fn include_withdrawn(&mut self) {
+        self.include_withdrawn = true;
     }
 }

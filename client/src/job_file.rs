@@ -1,6 +1,7 @@
 //! Reads job files, the TOML files in which scientists describe jobs.
 //!
 //! ```toml
+//! edition = 2
 //! name = "mersenne"
 //! module = "mersenne.wasm"
 //! args = ["{p}"]
@@ -25,7 +26,9 @@
 mod axes;
 mod cache;
 mod confidence;
+mod context;
 mod dependencies;
+mod edition;
 mod error;
 mod error_span;
 mod fan_out;
@@ -33,6 +36,7 @@ mod files;
 mod inputs;
 mod job;
 mod module;
+mod order;
 mod outputs;
 mod path_scope;
 mod policy;
@@ -44,6 +48,7 @@ mod restrictions;
 mod sandbox_profile;
 mod sheets;
 mod source;
+mod streams;
 mod table;
 mod text;
 mod workflow;

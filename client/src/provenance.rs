@@ -118,8 +118,11 @@ impl Provenance {
 }
 
 async fn units(session: &Session, job: u64) -> Result<Vec<UnitRecord>, FetchError> {
-    let mut stream =
-        session.jobs().outputs(v1::OutputsRequest { job, from: 0 }).await?.into_inner();
+    let mut stream = session
+        .jobs()
+        .outputs(v1::OutputsRequest { job, from: 0, include_withdrawn: false })
+        .await?
+        .into_inner();
     let mut units = Vec::new();
     while let Some(unit) = stream.message().await? {
         if let Some(unit_outputs::End::Canonical(canonical)) = unit.end {

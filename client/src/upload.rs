@@ -1,25 +1,26 @@
 //! Uploads the blobs that the coordinator does not have yet.
 
 use std::collections::BTreeMap;
-use std::io;
+use std::io::{self, SeekFrom};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use bytes::Bytes;
+use bytes::{Buf as _, Bytes};
 use futures_util::stream::{self, Stream, StreamExt as _, TryStreamExt as _};
 use manyhands_core::base::digest::Digest;
 use manyhands_core::job::private::InputKey;
 use manyhands_net::link;
 use manyhands_os::advice;
+use manyhands_proto::internal::RESUMABLE_BYTES_MIN;
 use manyhands_proto::private::Cipher;
 use manyhands_proto::v1;
 use manyhands_proto::v1::blobs_client::BlobsClient;
 use thiserror::Error;
 use tokio::fs::File;
-use tokio::io::AsyncReadExt as _;
+use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _};
 use tonic::Status;
 
-use crate::backoff::Backoff;
+use crate::backoff::{Backoff, Resumption};
 use crate::direct::{self, Transfers};
 
 const CHUNK_BYTES: usize = 256 * 1024;
@@ -110,7 +111,7 @@ pub(crate) async fn upload_via(
     };
     let tasks = missing.into_iter().map(|blob| {
         let digest = Bytes::copy_from_slice(blob.digest.as_bytes());
-        let head = v1::PutHead { digest, size_bytes: blob.size_bytes, confidential };
+        let head = v1::PutHead { digest, size_bytes: blob.size_bytes, confidential, offset: None };
         upload(blobs.clone(), transfers.clone(), head, blob.clone())
     });
     stream::iter(tasks).buffer_unordered(CONCURRENT_UPLOADS).try_collect::<()>().await?;
@@ -142,19 +143,30 @@ async fn find_missing(
 
 async fn upload(
     blobs: BlobsClient<link::Channel>,
-    transfers: Option<Transfers>,
-    head: v1::PutHead,
+    mut transfers: Option<Transfers>,
+    mut head: v1::PutHead,
     blob: LocalBlob,
 ) -> Result<(), UploadError> {
-    if let Some(transfers) = transfers.filter(|_| blob.size_bytes >= direct::BYTES_MIN)
-        && Box::pin(upload_directly(transfers, &head, &blob)).await.is_some()
-    {
-        return Ok(());
-    }
-    let mut backoff = Backoff::new();
+    let (mut backoff, mut resumption) = (Backoff::new(), Resumption::default());
     loop {
-        match try_upload(blobs.clone(), &head, blob.clone()).await {
-            Err(UploadError::Refused(status)) if backoff.wait_if_rate_limited(&status).await => {}
+        let attempt = async {
+            if blob.size_bytes >= RESUMABLE_BYTES_MIN {
+                let request = v1::MissingRequest { digests: vec![head.digest.clone()] };
+                let reply = blobs.clone().missing(request).await?.into_inner();
+                head.offset = Some(reply.received.min(blob.size_bytes));
+            }
+            let is_direct = blob.size_bytes >= direct::BYTES_MIN && head.offset() == 0;
+            if let Some(transfers) = transfers.take().filter(|_| is_direct)
+                && Box::pin(upload_directly(transfers, &head, &blob)).await.is_some()
+            {
+                return Ok(());
+            }
+            try_upload(blobs.clone(), &head, blob.clone()).await
+        };
+        match attempt.await {
+            Err(UploadError::Refused(status))
+                if backoff.wait_if_rate_limited(&status).await
+                    || resumption.should_continue(&status, head.offset()).await => {}
             result => return result,
         }
     }
@@ -182,8 +194,9 @@ async fn try_upload(
         Content::Memory(bytes) => blobs.put(memory_chunks(head, bytes.clone())).await,
         Content::File(path, key) => {
             let read = |error| UploadError::Read { path: path.clone(), error };
-            let file = File::open(path).await.map_err(read)?;
-            let cipher = key.as_ref().map(Cipher::new);
+            let mut file = File::open(path).await.map_err(read)?;
+            file.seek(SeekFrom::Start(head.offset())).await.map_err(read)?;
+            let cipher = key.as_ref().map(|key| Cipher::at(key, head.offset()));
             blobs.put(file_chunks(head, file, cipher, Arc::clone(&read_error))).await
         }
     };
@@ -211,6 +224,7 @@ fn memory_chunks(
     head: &v1::PutHead,
     mut bytes: Bytes,
 ) -> impl Stream<Item = v1::PutChunk> + Send + 'static {
+    bytes.advance(usize::try_from(head.offset()).unwrap_or(usize::MAX).min(bytes.len()));
     let chunks = std::iter::from_fn(move || {
         let data = bytes.split_to(bytes.len().min(CHUNK_BYTES));
         (!data.is_empty()).then_some(v1::PutChunk { head: None, data })

@@ -2,19 +2,24 @@
 
 pub(crate) mod engine;
 
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use manyhands_core::base::time::Timestamp;
 
-/// The current time, for file timestamps.
-pub(crate) fn file_time() -> SystemTime {
+pub(crate) use self::engine::file_time;
+
+fn system_time() -> SystemTime {
     #[expect(clippy::disallowed_methods, reason = "this module wraps the system clock")]
     SystemTime::now()
 }
 
+pub(crate) fn to_file_time(at: Timestamp) -> SystemTime {
+    UNIX_EPOCH + Duration::from_millis(at.0)
+}
+
 /// The system time, in milliseconds since the Unix epoch. A clock before 1970 reads as the epoch.
 pub(crate) fn now() -> Timestamp {
-    timestamp(file_time())
+    timestamp(system_time())
 }
 
 pub(crate) fn timestamp(time: SystemTime) -> Timestamp {

@@ -8,9 +8,12 @@ mod origin;
 mod peers;
 mod repairs;
 pub(crate) mod status;
+mod upload_waits;
+mod uptime;
 
-use std::sync::Arc;
+use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex};
 
 use manyhands_core::api::command::Command;
 use manyhands_core::api::reply::Reply;
@@ -19,6 +22,7 @@ use manyhands_core::base::id::JobId;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::job::Job;
 use manyhands_core::job::manifest::Manifest;
+use manyhands_core::job::retention::Retention;
 use manyhands_core::peer::SignedCoordinators;
 use manyhands_core::query::{Answer, Query};
 use manyhands_core::store::StoreError;
@@ -38,6 +42,8 @@ pub(crate) use self::origin::Origin;
 pub(crate) use self::peers::{Peers, Start};
 pub(crate) use self::repairs::{BlobRequest, Repairs, job_damage};
 pub(crate) use self::status::unexpected_reply;
+pub(crate) use self::upload_waits::{UploadWait, UploadWaits};
+pub(crate) use self::uptime::UptimeTracker;
 use crate::auth::Callers;
 use crate::clock;
 use crate::cluster::Cluster;
@@ -62,6 +68,12 @@ pub(crate) struct Shared {
     pub(crate) metrics: SharedMetrics,
     pub(crate) blobs: Blobs,
     pub(crate) uploads: UploadBudgets,
+    pub(crate) upload_waits: UploadWaits,
+    pub(crate) uptime: UptimeTracker,
+    /// The blobs of refused submissions, which the next sweep removes without a grace period.
+    pub(crate) refused_blobs: Mutex<BTreeSet<Digest>>,
+    /// Wakes the sweeper early.
+    pub(crate) sweep_requested: Notify,
     pub(crate) secrets: Secrets,
     pub(crate) repairs: Repairs,
     pub(crate) leased_blobs: LeasedBlobs,
@@ -134,6 +146,23 @@ impl Shared {
             _ => "the grid is waiting for its bucket, which is unavailable",
         });
         self.database_outage().map(|error| error.to_string()).or_else(|| blobs.map(str::to_owned))
+    }
+
+    /// The system time from which retention may delete a job, and the warning if it has unfetched
+    /// results.
+    pub(crate) fn expiry(&self, job: &Job) -> (Option<Timestamp>, Option<String>) {
+        let Config { keep, keep_grace: grace, .. } = self.config;
+        if keep == Retention::default() {
+            return (None, None);
+        }
+        let (job, now) = self.uptime.with(|it, now| (job.clone().in_uptime(it, grace, now), now));
+        let until = keep.kept_until(&job, grace, now).map(clock::engine::to_system);
+        (until, keep.warning(&job, grace, now))
+    }
+
+    /// Whether the disk is at its reserve, or an upload has recently found no room.
+    pub(crate) fn is_disk_full(&self) -> bool {
+        matches!(self.blobs.outage(), Some(BlobError::Reserve)) || self.upload_waits.is_disk_full()
     }
 
     /// Whether this coordinator runs the tasks that a grid needs only once.

@@ -13,6 +13,7 @@ pub(crate) mod project;
 pub(crate) mod references;
 mod rows;
 pub(crate) mod secrets;
+pub(crate) mod spare;
 pub(crate) mod starts;
 mod stopped;
 pub(crate) mod target;

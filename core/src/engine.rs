@@ -237,6 +237,9 @@ fn decide(
         Command::SetBlobAccess(access) => {
             Decision { reply: Reply::ACK, writes: vec![Write::SetBlobAccess(access, cx.now)] }
         }
+        Command::SetUptime(uptime) => {
+            Decision { reply: Reply::ACK, writes: vec![Write::SetUptime(uptime)] }
+        }
         SetQuotaCommand(allot) => allot::decide(allot::load(store, &allot)?, &allot, cx),
         Command::Appoint(appoint) => appoint::decide(store.account(&appoint.scientist)?, appoint),
         Command::Pause(is_paused) => pause::decide(store, is_paused, cx)?,

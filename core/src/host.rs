@@ -162,7 +162,8 @@ impl Host {
     }
 
     /// Whether its owner was merged from several volunteers.
-    pub(crate) fn has_merged_owner(&self) -> bool {
+    #[must_use]
+    pub fn has_merged_owner(&self) -> bool {
         self.linked.as_ref().is_some_and(|it| it.volunteers.len() > 1)
     }
 

@@ -6,12 +6,15 @@ pub mod access;
 mod constants;
 mod engine;
 mod membership;
+mod replicates;
+mod retention;
 mod rows;
 mod store;
 mod worker;
 
 // Types and functions.
 
+pub use self::replicates::Replicate;
 pub use crate::account::quota::Reached as ExceededQuota;
 pub use crate::account::rank::Rank as AdminRole;
 pub use crate::api::account_change::{
@@ -22,10 +25,14 @@ pub use crate::api::command::Allot as SetQuota;
 pub use crate::api::offers::Miss as UnmetRequest;
 pub use crate::api::reply::Roster as HostList;
 pub use crate::base::group::{HostGroup, InvalidGroup, SetGroup};
+pub use crate::base::natural::natural_cmp;
 pub use crate::base::path::at_home as expand_home;
+pub use crate::base::steady_clock::SteadyClock;
+pub use crate::base::uptime::Uptime;
 pub use crate::host::Standing as TrustRecord;
 pub use crate::host::membership::{Admission, FirstCode, Membership, PendingChange, UNDO_PERIOD};
 pub use crate::job::restrictions::{HostChoice, RestrictionError, RestrictionKeys, Restrictions};
+pub use crate::job::withdrawal::Withdrawals;
 pub use crate::store::Voucher as Contributor;
 pub use crate::trust::Reached as AchievedBound;
 pub use crate::trust::job_stats::Test as CheckKind;

@@ -20,6 +20,7 @@ pub mod retention;
 pub mod reuse;
 pub mod shape;
 pub mod stage;
+pub(crate) mod withdrawal;
 pub mod workflow;
 
 use crate::base::counter;
@@ -35,6 +36,7 @@ use crate::job::requirement::{Kind, Requirement};
 use crate::job::restrictions::Restrictions;
 use crate::job::result_index::ReuseState;
 use crate::job::shape::Shape;
+use crate::job::withdrawal::Withdrawals;
 use crate::job::workflow::WorkflowState;
 
 /// A job's stored row: the parts of the manifest that the engine needs, and the job's progress.
@@ -104,6 +106,8 @@ pub struct Job {
     pub suits_browsers: bool,
     /// Which hosts may compute it, and who may learn about it.
     pub restrictions: Restrictions,
+    /// Why results that it had have changed since.
+    pub withdrawals: Withdrawals,
     /// How it is connected to other jobs.
     pub workflow: WorkflowState,
 }

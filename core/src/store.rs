@@ -21,6 +21,7 @@ use crate::base::digest::Digest;
 use crate::base::id::{HostId, JobId, UnitId, VolunteerId};
 use crate::base::key::Key;
 use crate::base::time::Timestamp;
+use crate::base::uptime::Uptime;
 use crate::credit::ledger::{Head, LedgerRow};
 use crate::host::Host;
 use crate::host::volunteer::Volunteer;
@@ -84,6 +85,8 @@ pub enum Write {
     },
     /// Changes who may read blobs, at this time.
     SetBlobAccess(BlobAccess, Timestamp),
+    /// Replaces the record of the coordinator's uptime.
+    SetUptime(Uptime),
     /// Records that a host received a unit of a confidential job. Only the first time is retained.
     AddRecipient {
         /// The unit.

@@ -8,6 +8,7 @@ pub mod dispute;
 pub mod eligibility;
 pub mod party;
 pub mod replica;
+pub(crate) mod restoration;
 pub mod results;
 pub(crate) mod resume;
 mod reuse;
@@ -424,7 +425,7 @@ impl WorkUnit {
         self.drop_inline(self.canonical().map(|replica| replica.number));
     }
 
-    fn drop_inline(&mut self, except: Option<u16>) {
+    pub(crate) fn drop_inline(&mut self, except: Option<u16>) {
         for replica in self.replicas.iter_mut().filter(|r| Some(r.number) != except) {
             if let ReplicaState::Success { outputs, .. } = &mut replica.state {
                 outputs.iter_mut().for_each(|output| output.inline = None);
@@ -445,6 +446,26 @@ pub struct Dataflow {
     pub discarded: Vec<String>,
     /// How its job's [`StopState`](crate::job::workflow::StopState) counts it.
     pub trigger: Option<Trigger>,
+    /// Set if it is recomputed only for its outputs' bytes, or if that has failed.
+    pub restoration: Option<Restoration>,
+}
+
+/// The progress of restoring a unit's outputs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Restoration {
+    /// It is being recomputed. The fields have the values to return to.
+    Running {
+        /// See [`WorkUnit::first`].
+        first: u16,
+        /// See [`WorkUnit::reused_from`].
+        reused_from: Option<UnitId>,
+        /// See [`Dataflow::inputs`].
+        inputs: Option<Digest>,
+    },
+    /// It gave other bytes, so the unit has kept its result without those outputs.
+    Failed,
+    /// The same, because restoring one of its inputs has failed.
+    LacksInput,
 }
 
 /// An outcome that counts towards stopping a job.

@@ -76,3 +76,6 @@ impl WireAdminRole {
     /// May also assign roles.
     pub const OWNER: Self = Self::Own;
 }
+
+/// A smaller blob is uploaded from its start after an interruption.
+pub const RESUMABLE_BYTES_MIN: u64 = 1 << 20;

@@ -35,7 +35,7 @@ pub(crate) struct FinishedUnit {
 impl Results {
     /// Opens the stream, starting at unit `first`.
     pub(crate) async fn open(session: &Session, job: u64, first: u32) -> Result<Self, Error> {
-        let request = v1::OutputsRequest { job, from: first };
+        let request = v1::OutputsRequest { job, from: first, include_withdrawn: false };
         let units = session.jobs().outputs(request).await?.into_inner();
         Ok(Self { units, next: first })
     }

@@ -41,3 +41,8 @@ def test_process_pool_example_runs(capsys: pytest.CaptureFixture[str]) -> None:
     main.__globals__["PRIMES"][:] = [1_000_003, 1_000_001]
     main()
     assert capsys.readouterr().out == "1000003 is prime: True\n1000001 is prime: False\n"
+
+
+def test_loop_over_stages_converges(capsys: pytest.CaptureFixture[str]) -> None:
+    runpy.run_path(str(EXAMPLES / "refine.py"))["main"]()
+    assert capsys.readouterr().out == "0.5000 +- 0.0250 after 3 rounds\n"

@@ -169,7 +169,8 @@ fn capabilities(config: &Config, isa: String) -> v1::Capabilities {
         memory_bytes: config.slot_memory_bytes,
         applies_raised_limits: true,
         supports_confidential: true,
-        profiles: [&manyhands_prepare::PROFILES[..], &[profile::PIPELINE]].concat(),
+        profiles: [&manyhands_prepare::PROFILES[..], &[profile::PIPELINE, profile::NATURAL_ORDER]]
+            .concat(),
         engine: concat!("manyhands ", env!("CARGO_PKG_VERSION")).to_owned(),
         isa,
         os: std::env::consts::OS.to_owned(),

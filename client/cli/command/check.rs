@@ -10,6 +10,7 @@ mod heap;
 mod hints;
 mod hot_spots;
 mod native;
+mod replicates;
 mod report;
 mod sample;
 mod save;
@@ -308,6 +309,7 @@ impl Check {
             return Err(Failure::failed(format!("unit {first} would fail on the grid: {reason}")));
         }
         local.record(job, first, &run);
+        findings.add_replicates(first, replicates::warning(local, job, first, &run).await?);
         if let Some(folder) = &folder {
             save_outputs(folder, &sample::outputs(&run), &run.log, terminal)?;
         }

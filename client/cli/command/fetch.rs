@@ -127,6 +127,7 @@ impl Fetch {
             other => failure::fetch(other),
         })?;
         destination.include_temporary = self.temporary;
+        destination.include_withdrawn();
         let count = |unit: u32| bar.set_position(unit.into());
         let fetched = fetch::stage(session, (job, &manifest), destination, count).await;
         bar.finish_and_clear();
@@ -148,6 +149,9 @@ impl Fetch {
         terminal
             .line(&format!("{dir}: {layout}; {INDEX_FILE} lists the parameters of each unit"))?;
         print_problems(terminal, &fetched, &unwritten);
+        for warning in job.warnings.iter().filter(|_| !has_ended(job)) {
+            terminal.note(&format!("warning: {}", plain(warning)));
+        }
         match fetched.files_lost {
             0 => Ok(fetched),
             _ => Err(failure::fetch(FetchError::Incomplete(Box::new(fetched)))),

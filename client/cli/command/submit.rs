@@ -50,7 +50,7 @@ pub(crate) struct Submit {
     /// Only show which units would be computed, and why
     #[arg(long, conflicts_with_all = ["watch", "reuse"])]
     dry_run: bool,
-    /// Also reuse those results of this job that depend on its random numbers
+    /// Also reuse those results of this job or workflow that depend on its random numbers
     #[arg(long, value_name = "JOB", value_parser = parse_value::<u64>)]
     reuse: Option<u64>,
     /// Watch the job until it has ended
@@ -80,7 +80,7 @@ impl Submit {
         check_sources(context, &session, &options.sources).await?;
         (options.fresh, options.replace, options.dry_run) =
             (self.fresh, self.replace, self.dry_run);
-        options.reuse = self.reuse.filter(|_| workflow.is_plain_job());
+        options.reuse = self.reuse;
         let submitting = submission::submit_workflow(&session, &identity, &workflow, &options);
         let (reply, uploads) = Box::pin(submitting).await.map_err(failure::submit)?;
         let needs_previous = self.dry_run || !self.json;
@@ -141,9 +141,7 @@ impl Submit {
     ) {
         let terminal = context.terminal;
         let stages = || workflow.stages.iter().zip(&submitted.stages);
-        if self.reuse.is_some() && !workflow.is_plain_job() {
-            terminal.note("--reuse has no effect on a workflow, whose reuse is automatic");
-        } else if self.reuse.is_some() {
+        if self.reuse.is_some() {
             let is_unseeded = |(stage, it): (&Stage, &SubmittedStage)| {
                 stage.job.manifest.seed().is_none() && it.job.reused > Some(0)
             };
@@ -254,7 +252,7 @@ pub(super) fn submitted_digest(manifest: &Manifest, digest: Digest) -> Digest {
     if let Role::Expansion(of) = manifest.role() { *of } else { digest }
 }
 
-/// Fails if a source job was cancelled, and warns if it has failed units.
+/// Names each source job. Fails if one was cancelled, and warns if it has failed units.
 async fn check_sources(
     context: &Context,
     session: &Session,
@@ -263,6 +261,8 @@ async fn check_sources(
     for job in sources.iter().copied() {
         let state = session.jobs().get(v1::GetJobRequest { job }).await?.into_inner();
         let v1::UnitCounts { failed, cancelled, total, .. } = state.units.unwrap_or_default();
+        // After a restore from a backup, the number may belong to another job.
+        context.terminal.note(&format!("reading job {job}: {}", plain(&state.name)));
         if cancelled > 0 {
             return Err(Failure::failed(format!(
                 "this job needs the outputs of job {job}, which was cancelled with {cancelled} of \

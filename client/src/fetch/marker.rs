@@ -1,8 +1,9 @@
-//! Marks a results folder with its job, so that one job cannot overwrite another's outputs.
+//! Marks a results folder with its job, so that one job cannot overwrite another's outputs, and
+//! locks it against a second fetch.
 
-use std::fs::{self, File};
+use std::fs::{self, File, TryLockError};
 use std::io::ErrorKind::{NotADirectory, NotFound};
-use std::io::Read as _;
+use std::io::{self, Read as _};
 use std::path::Path;
 
 use manyhands_core::job::manifest::Manifest;
@@ -38,12 +39,35 @@ pub(super) fn write(dir: &Path, name: &str, text: &str) -> Result<(), FetchError
     result.map_err(|error| FetchError::Index { path, error })
 }
 
-/// Creates and marks `dir`, or checks that its existing marker belongs to this job.
-pub(super) fn claim(dir: &Path, manifest: &Manifest) -> Result<(), FetchError> {
+/// Creates and marks `dir`, or checks that its existing marker belongs to this job. Then locks it.
+pub(super) fn claim(dir: &Path, manifest: &Manifest) -> Result<Lock, FetchError> {
     let digest = encode_manifest(manifest)?.1.to_string();
     match read(dir, JOB_FILE)? {
-        Some(marker) if marker == digest => Ok(()),
-        Some(_) => Err(FolderInUse(dir.to_owned())),
-        None => write(dir, JOB_FILE, &digest),
+        Some(marker) if marker == digest => {}
+        Some(_) => return Err(FolderInUse(dir.to_owned())),
+        None => write(dir, JOB_FILE, &digest)?,
+    }
+    Lock::new(dir, File::options().write(true).open(dir.join(JOB_FILE)))
+}
+
+/// Keeps other fetches out of a folder, where the file system has locks.
+#[derive(Debug)]
+pub(super) struct Lock(Option<File>);
+
+impl Lock {
+    pub(super) fn new(dir: &Path, file: io::Result<File>) -> Result<Self, FetchError> {
+        let file = file.ok();
+        if matches!(file.as_ref().map(File::try_lock), Some(Err(TryLockError::WouldBlock))) {
+            let error = io::Error::other("another fetch is writing to this folder; wait for it");
+            return Err(FetchError::Index { path: dir.to_owned(), error });
+        }
+        Ok(Self(file))
+    }
+}
+
+impl Drop for Lock {
+    /// A child process may have inherited the file.
+    fn drop(&mut self) {
+        drop(self.0.as_ref().map(File::unlock));
     }
 }

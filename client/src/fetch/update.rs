@@ -10,7 +10,7 @@ use std::{fs, io};
 use manyhands_core::base::digest::Digest;
 use manyhands_os::disk;
 
-use super::marker::{self, JOB_FILE, WORKFLOW_FILE};
+use super::marker::{self, JOB_FILE, Lock, WORKFLOW_FILE};
 use super::outcome::FetchError;
 use crate::fetched;
 use crate::internal::FolderInUse;
@@ -26,6 +26,8 @@ pub struct Destination {
     pub dir: PathBuf,
     /// Whether temporary outputs are downloaded too.
     pub include_temporary: bool,
+    /// Whether reopened units give their earlier results.
+    pub(crate) include_withdrawn: bool,
     /// The files of an earlier version that need not be downloaded again.
     pub(super) known: BTreeMap<Digest, Vec<PathBuf>>,
 }
@@ -34,7 +36,12 @@ impl Destination {
     /// A folder, for all outputs but temporary ones.
     #[must_use]
     pub fn new(dir: &Path) -> Self {
-        Self { dir: dir.to_owned(), include_temporary: false, known: BTreeMap::new() }
+        Self {
+            dir: dir.to_owned(),
+            include_temporary: false,
+            include_withdrawn: false,
+            known: BTreeMap::new(),
+        }
     }
 
     /// Links an earlier version's file with this digest to `path`. If there is none, or it has been
@@ -61,6 +68,7 @@ pub struct WorkflowFolder {
     outdated: Vec<String>,
     /// The subfolders that an update downloads before they appear.
     staged: Vec<String>,
+    _lock: Lock,
 }
 
 impl WorkflowFolder {
@@ -73,6 +81,7 @@ impl WorkflowFolder {
         name: &str,
         stages: &BTreeMap<String, Digest>,
     ) -> Result<Self, FetchError> {
+        let lock = Lock::new(dir, fs::File::open(dir))?;
         let mut outdated = Vec::new();
         let mut current = Vec::new();
         let entries = fs::read_dir(dir).into_iter().flatten().flatten();
@@ -99,6 +108,7 @@ impl WorkflowFolder {
             stages: stages.keys().cloned().collect(),
             outdated,
             staged,
+            _lock: lock,
         };
         for (stage, digest) in stages {
             // An interrupted update may have left a stage of yet another version.

@@ -3,9 +3,12 @@
 use std::collections::BTreeSet;
 
 use manyhands_core::base::limits::{AXES_MAX, AXIS_VALUES_MAX};
-use manyhands_core::job::manifest::{Axis, StageError, Values};
+use manyhands_core::job::manifest::parameters::is_same_name;
+use manyhands_core::job::manifest::{Axis, StageError, Table, Values};
 use toml::{Spanned, Value};
 
+use super::context::ReadContext;
+use super::edition::{Edition, UPGRADE};
 use super::error::{JobFileError, Problem};
 use super::files::Files;
 use super::source::SourceText;
@@ -14,14 +17,15 @@ use super::{raw, table};
 /// Returns the axes that do not depend on results, in file order. Appends warnings about their
 /// tables to `warnings`.
 pub(super) fn axes(
-    source: &SourceText,
+    ReadContext { source, edition, groups, .. }: &ReadContext<'_>,
     files: &mut Files<'_>,
     raw: &[Spanned<raw::Axis>],
     warnings: &mut Vec<String>,
 ) -> Result<Vec<Axis>, JobFileError> {
-    let columns = column_placeholders(source, raw);
+    let placeholders = &column_placeholders(source, raw);
+    let usage = table::Usage { edition: *edition, placeholders, groups };
     let known = raw.iter().filter(|axis| axis.get_ref().stage.is_none());
-    known.map(|axis| parse_axis(source, files, axis, &columns, warnings)).collect()
+    known.map(|axis| parse_axis(source, files, axis, usage, warnings)).collect()
 }
 
 /// The lower-case `{placeholders}` that match no axis, and so are probably table column names.
@@ -41,7 +45,7 @@ fn parse_axis(
     source: &SourceText,
     files: &mut Files<'_>,
     raw: &Spanned<raw::Axis>,
-    columns: &BTreeSet<String>,
+    usage: table::Usage<'_>,
     warnings: &mut Vec<String>,
 ) -> Result<Axis, JobFileError> {
     let axis = raw.get_ref();
@@ -62,7 +66,7 @@ fn parse_axis(
             let path = files.resolve(table)?;
             let table_error =
                 |error| source.error(table.span(), Problem::Table { path: path.clone(), error });
-            let (table, notes) = table::read(&path, columns).map_err(table_error)?;
+            let (table, notes) = table::read(&path, usage).map_err(table_error)?;
             warnings.extend(notes.iter().map(|note| format!("{}{note}", path.display())));
             Values::Table(table)
         }
@@ -75,7 +79,33 @@ fn parse_axis(
         let problem = Problem::Missing { key: "axis", missing: "name" };
         return Err(source.error(raw.span(), problem));
     }
-    Ok(Axis { name: axis.name().to_owned(), values })
+    let name = match (&axis.name, &values) {
+        (None, Values::Table(table)) => row_name(source, table, usage.edition, warnings),
+        _ => axis.name(),
+    };
+    Ok(Axis { name: name.to_owned(), values })
+}
+
+/// The default name of a table's axis, which yields to a column such as a plate's `row`.
+fn row_name(
+    source: &SourceText,
+    table: &Table,
+    edition: Edition,
+    warnings: &mut Vec<String>,
+) -> &'static str {
+    let Some(column) = table.columns().iter().find(|it| is_same_name(it, raw::ROW)) else {
+        return raw::ROW;
+    };
+    if column == raw::ROW || edition == Edition::Second {
+        return raw::OTHER_ROW;
+    }
+    if source.text().contains("{row}") {
+        warnings.push(format!(
+            "warning: `{{row}}` is the row's number, not the column `{column}`; for the column, \
+             write `{{{column}}}` or {UPGRADE}"
+        ));
+    }
+    raw::ROW
 }
 
 fn list(source: &SourceText, values: &[Spanned<Value>]) -> Result<Values, JobFileError> {

@@ -15,9 +15,10 @@ use manyhands_core::job::stage::{ExpandError, LinkError, LinkProblem, Linked, ex
 use toml::Spanned;
 
 use self::planner::{Planned, Planner, THIS_JOB};
+use super::context::ReadContext;
 use super::files::Files;
 use super::job::Upstream;
-use super::raw::RawJob;
+use super::raw::{Input, RawJob};
 use super::source::SourceText;
 use super::workflow_error::{WorkflowError, choices};
 use super::{JobFileError, Problem, fan_out, outputs};
@@ -34,13 +35,15 @@ pub(super) struct Connections {
 /// Links a stage, and reorders its axes: first the axis that counts generations, then the axes
 /// inherited from the jobs that it reads, and then its own.
 pub(super) fn resolve(
-    source: &SourceText,
+    &ReadContext { source, edition, .. }: &ReadContext<'_>,
     files: &mut Files<'_>,
     raw: &RawJob,
     upstream: &Upstream<'_>,
     draft: &mut Draft,
 ) -> Result<Connections, JobFileError> {
-    let (fan_out, optional) = (fan_out::resolve(source, raw, upstream)?, outputs::optional(raw));
+    let fan_out = fan_out::resolve(source, edition, raw, upstream)?;
+    let optional = outputs::optional(raw);
+    draft.axes.extend(inherited_generations(raw, upstream, &draft.axes));
     let (planner, mut planned) =
         (Planner { source, upstream, outputs: [&draft.outputs, &optional] }, Vec::new());
     let generations = generations(source, raw, &draft.axes)?;
@@ -79,6 +82,30 @@ pub(super) fn resolve(
     let role = if is_deferred { Role::Deferred(Box::new(plan)) } else { Role::Plain };
     draft.axes = axes;
     Ok(Connections { dependencies, role, needs_names })
+}
+
+/// The axis that `previous` names, if the stage inherits it instead of having it among `own`.
+fn inherited_generations(raw: &RawJob, upstream: &Upstream<'_>, own: &[Axis]) -> Option<Axis> {
+    let inputs: Vec<_> = raw.dependent_inputs().into_iter().map(|it| it.0.into_inner()).collect();
+    let name = inputs.iter().find_map(|input| input.previous.as_ref())?.get_ref();
+    if own.iter().any(|axis| axis.name == *name) {
+        return None;
+    }
+    let inherits = |input: &&Input| {
+        let is_grouped =
+            input.group_by.iter().flat_map(Spanned::get_ref).any(|it| it.get_ref() == name);
+        (is_grouped || !input.gathers()) && input.pairs.is_none() && !input.at.contains_key(name)
+    };
+    let mut producers = inputs.iter().filter(inherits).filter_map(|input| match &input.stage {
+        Some(stage) => upstream.stage(stage.get_ref()),
+        None => upstream.job(*input.job.as_ref()?.get_ref()),
+    });
+    producers.find_map(|producer| {
+        // The values of a deferred stage's other axes are only examples.
+        let plan = producer.manifest.plan();
+        let axes = plan.map_or_else(|| &producer.manifest.draft().axes, |plan| &plan.axes);
+        axes.iter().find(|axis| axis.name == *name).map(Axis::without_files)
+    })
 }
 
 /// The name of the axis that counts generations, if an input has `previous`.

@@ -8,6 +8,7 @@ use manyhands_core::job::manifest::plan::{FanOut, Items};
 use manyhands_core::unit::results::STDOUT;
 use toml::Spanned;
 
+use super::edition::Edition;
 use super::inputs::output_pattern;
 use super::job::Upstream;
 use super::outputs::may_be_same;
@@ -19,6 +20,7 @@ use super::{JobFileError, Problem};
 /// The stage's axis from another stage, if it has one.
 pub(super) fn resolve(
     source: &SourceText,
+    edition: Edition,
     raw: &RawJob,
     upstream: &Upstream<'_>,
 ) -> Result<Option<FanOut>, JobFileError> {
@@ -44,8 +46,12 @@ pub(super) fn resolve(
         return refuse(&output, format!("is not an output of {}; it has: {known}", producer.label));
     }
     let is_optional = producer.optional.iter().any(|it| may_be_same(it, &output));
-    let name = axis.name().to_owned();
-    let fan_out = FanOut { name, source: producer.digest, output, items, is_optional };
+    let is_taken = axis.columns.iter().flatten().any(|column| column == axis.name());
+    let name =
+        if is_taken && axis.name.is_none() { raw::OTHER_ROW } else { axis.name() }.to_owned();
+    let has_natural_order = edition == Edition::Second && items == Items::Files;
+    let fan_out =
+        FanOut { name, source: producer.digest, output, items, is_optional, has_natural_order };
     let inherited = &producer.manifest.draft().axes;
     match fan_out.columns().iter().find(|name| inherited.iter().any(|axis| axis.defines(name))) {
         Some(name) => refuse(name, format!("is already a parameter of {}", producer.label)),

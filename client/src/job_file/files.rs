@@ -1,5 +1,6 @@
 //! Finds and hashes the files that a job file references, and collects them for upload.
 
+use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, Read as _};
@@ -7,12 +8,14 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use manyhands_core::base::digest::Digest;
+use manyhands_core::internal::natural_cmp;
 use manyhands_core::job::manifest::Artefact;
 use manyhands_core::job::private::{JobSecret, Salt};
 use manyhands_proto::private::Cipher;
 use toml::Spanned;
 
 use super::cache::FileCache;
+use super::edition::Edition;
 use super::error::{JobFileError, Problem};
 use super::module::Program;
 use super::path_scope::PathScope;
@@ -31,6 +34,7 @@ pub(super) struct Files<'a> {
     secret: Option<JobSecret>,
     scope: PathScope,
     cache: &'a FileCache,
+    edition: Edition,
     blobs: BTreeMap<Digest, LocalBlob>,
 }
 
@@ -47,8 +51,9 @@ impl<'a> Files<'a> {
         secret: Option<JobSecret>,
         scope: PathScope,
         cache: &'a FileCache,
+        edition: Edition,
     ) -> Self {
-        Self { source, secret, scope, cache, blobs: BTreeMap::new() }
+        Self { source, secret, scope, cache, edition, blobs: BTreeMap::new() }
     }
 
     /// Returns the distinct blobs.
@@ -151,7 +156,10 @@ impl<'a> Files<'a> {
             let (pattern, base) = (pattern.to_owned(), base.to_owned());
             return Err(fail(Problem::NoMatch { key, pattern, base }));
         }
-        paths.sort();
+        match self.edition {
+            Edition::First => paths.sort(),
+            Edition::Second => paths.sort_by(|a, b| natural_path_cmp(a, b)),
+        }
         Ok(paths)
     }
 
@@ -189,6 +197,12 @@ impl<'a> Files<'a> {
         };
         Ok(Some((LocalBlob { digest, size_bytes, content }, Some(salt))))
     }
+}
+
+/// Compares component by component, so that the system's separator does not matter.
+fn natural_path_cmp(a: &Path, b: &Path) -> Ordering {
+    let first = a.iter().zip(b).find(|(a, b)| a != b);
+    first.map_or_else(|| a.cmp(b), |(a, b)| natural_cmp(&a.to_string_lossy(), &b.to_string_lossy()))
 }
 
 /// Whether a match is a hidden file, or junk from an editor or the operating system. A pattern that

@@ -9,6 +9,8 @@ use toml::Spanned;
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawJob {
+    /// Selects the file's defaults. Default: 1.
+    pub(super) edition: Option<Spanned<u32>>,
     /// The job's display name.
     pub(super) name: Spanned<String>,
     pub(super) description: Option<Spanned<String>>,
@@ -37,10 +39,12 @@ pub(super) struct RawJob {
     pub(super) optional: Vec<Spanned<String>>,
     /// When to skip the remaining units.
     pub(super) stop: Option<Spanned<Stop>>,
-    /// The sandbox profile, 2 to 6. Default: detected from the program and the job.
+    /// The sandbox profile, 2 to 7. Default: detected from the program and the job.
     pub(super) profile: Option<Spanned<u32>>,
     /// Makes a unit's random numbers depend only on this number and the unit's parameters.
     pub(super) seed: Option<u64>,
+    /// Whether stages with the same `seed` share their random numbers.
+    pub(super) streams: Option<Spanned<Streams>>,
     /// The memory limit, such as `"64 MiB"`. Default: 256 MiB.
     pub(super) memory: Option<Spanned<String>>,
     /// 0 to 255; higher runs first. It applies only among the jobs of one scientist. Default: 0.
@@ -118,6 +122,14 @@ pub(super) enum Kind {
     Command,
     /// Called step by step, and can be checkpointed between steps.
     Step,
+}
+
+/// How the random numbers of units with equal parameters relate across stages.
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Streams {
+    Independent,
+    Common,
 }
 
 /// What advances a program's clock, besides sleeping.
@@ -262,9 +274,15 @@ pub(super) struct Axis {
     pub(super) columns: Option<Vec<String>>,
 }
 
+/// The name of a table's axis, if the file gives it none.
+pub(super) const ROW: &str = "row";
+
+/// The same, if the table has a column called [`ROW`].
+pub(super) const OTHER_ROW: &str = "row.number";
+
 impl Axis {
     pub(super) fn name(&self) -> &str {
-        self.name.as_ref().map_or("row", |name| name.get_ref())
+        self.name.as_ref().map_or(ROW, |name| name.get_ref())
     }
 }
 

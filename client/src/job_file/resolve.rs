@@ -5,33 +5,25 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use manyhands_core::base::time::Span;
 use manyhands_core::job::manifest::{Draft, Manifest, ManifestError, profile};
-use manyhands_core::job::private::JobSecret;
 use manyhands_core::job::stage::{check_units, match_column_case};
 use manyhands_proto::convert::encode_manifest;
 use toml::Spanned;
 
+use super::context::ReadContext;
 use super::dependencies::Connections;
+use super::edition::Edition;
 use super::files::Files;
 use super::job::{JobFile, Upstream};
-use super::path_scope::PathScope;
 use super::raw::RawJob;
 use super::source::SourceText;
 use super::{
-    FileCache, JobFileError, axes, dependencies, error_span, inputs, outputs, policy, restrictions,
+    JobFileError, axes, dependencies, error_span, inputs, order, outputs, policy, restrictions,
     sheets,
 };
 use crate::upload::{Content, LocalBlob};
 
 /// A `limits.cpu` above this shows that the scientist expects long units.
 const LONG_UNIT: Span = Span::hours(1);
-
-/// The state that all stages of a job file share.
-pub(super) struct ReadContext<'a> {
-    pub(super) source: &'a SourceText,
-    pub(super) secret: JobSecret,
-    pub(super) scope: PathScope,
-    pub(super) cache: &'a FileCache,
-}
 
 /// Resolves one job. Also returns the original module if the job runs a resumable form of it.
 pub(super) fn resolve_job(
@@ -41,7 +33,7 @@ pub(super) fn resolve_job(
 ) -> Result<(JobFile, Option<Bytes>), JobFileError> {
     let source = context.source;
     let secret = raw.private.then_some(context.secret);
-    let mut files = Files::new(source, secret, context.scope, context.cache);
+    let mut files = Files::new(source, secret, context.scope, context.cache, context.edition);
     let stdin = raw.stdin.as_ref();
     let mut warnings = Vec::new();
     let loaded = files.program(&raw.module)?;
@@ -59,17 +51,23 @@ pub(super) fn resolve_job(
         inputs: inputs::inputs(source, &mut files, &raw.input)?,
         stdin: stdin.map(|stdin| inputs::stdin(source, &mut files, stdin)).transpose()?.flatten(),
         outputs: inputs::outputs(&raw.outputs),
-        axes: axes::axes(source, &mut files, &raw.axis, &mut warnings)?,
+        axes: axes::axes(context, &mut files, &raw.axis, &mut warnings)?,
         policy: policy::policy(source, raw)?,
         secret: secret.map(|secret| secret.commitment()),
     };
-    let connections = dependencies::resolve(source, &mut files, raw, upstream, &mut draft)?;
+    let connections = dependencies::resolve(context, &mut files, raw, upstream, &mut draft)?;
     let columns = raw.columns_read();
     match_column_case(&mut draft, columns.iter().map(|(name, _)| name.get_ref().as_str()));
     sheets::attach_files(source, &mut files, (raw, upstream), &mut draft.axes)?;
     let needs_newer_profile =
         upstream.is_stage || loaded.needs_newer_profile(&draft) || !program.fits_first_profile();
     draft.app.profile = choose_profile(raw, &draft, needs_newer_profile, &connections);
+    if context.edition == Edition::Second
+        && draft.app.profile == profile::PIPELINE
+        && order::lists_outputs(&draft, &connections.dependencies)
+    {
+        draft.app.profile = profile::NATURAL_ORDER;
+    }
     warnings.extend(outputs::warnings(&draft));
     let is_long = raw.limits.cpu.is_some() && draft.policy.cpu_ms_max > LONG_UNIT;
     if is_long && program.is_command() && raw.checkpoint.is_none() {

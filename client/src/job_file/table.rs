@@ -3,6 +3,7 @@
 //! The header names the columns. The separator is a comma, semicolon, tab or `|`, whichever is most
 //! frequent in the header, or whitespace if it has none. Quoting follows RFC 4180.
 
+mod comments;
 mod header;
 mod number;
 mod warning;
@@ -24,6 +25,7 @@ use thiserror::Error;
 
 use self::header::Candidate;
 use self::warning::{Kind, Warning};
+use super::edition::Edition;
 
 /// The first bytes of `.xlsx` and `.ods` files, and of `.xls` files.
 const WORKBOOK_MAGIC: [&[u8]; 2] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0"];
@@ -99,12 +101,21 @@ pub enum TableError {
     Csv(#[from] csv::Error),
 }
 
-/// Reads a table, and returns it with its warnings. `placeholders` are the expected column names,
-/// in lower case.
-pub(super) fn read(
-    path: &Path,
-    placeholders: &BTreeSet<String>,
-) -> Result<(Table, Vec<Warning>), TableError> {
+/// How the job file uses a table. Names are in lower case.
+#[derive(Clone, Copy)]
+pub(super) struct Usage<'a> {
+    pub(super) edition: Edition,
+    /// The expected column names.
+    pub(super) placeholders: &'a BTreeSet<String>,
+    /// The columns that stages group by.
+    pub(super) groups: &'a BTreeSet<String>,
+}
+
+/// A table and its warnings.
+type Parsed = Result<(Table, Vec<Warning>), TableError>;
+
+/// Reads a table, and returns it with its warnings.
+pub(super) fn read(path: &Path, usage: Usage<'_>) -> Parsed {
     let file = File::open(path)?;
     let bytes = file.metadata()?.len();
     if bytes > MANIFEST_BYTES_MAX as u64 {
@@ -115,11 +126,47 @@ pub(super) fn read(
     if WORKBOOK_MAGIC.iter().any(|magic| content.starts_with(magic)) {
         return Err(TableError::Spreadsheet);
     }
-    parse(&decode(content)?, placeholders)
+    parse(&decode(content)?, usage)
 }
 
-fn parse(text: &str, placeholders: &BTreeSet<String>) -> Result<(Table, Vec<Warning>), TableError> {
-    let candidates = header::scan(without_fence(text), placeholders);
+/// In the first edition, lines that start with `#` are rows if they can be.
+fn parse(text: &str, usage: Usage<'_>) -> Parsed {
+    let candidates = header::scan(without_fence(text), usage.placeholders);
+    let without_comments = |candidates: &[Candidate<'_>]| {
+        find_header(candidates, |header| {
+            let (text, skipped) = comments::strip(header);
+            let (table, warnings) = parse_from(Candidate { text: &text, ..header }, usage)?;
+            let kind = Kind::CommentsSkipped(skipped.len());
+            let note = skipped.first().map(|line| Warning { line: *line, kind });
+            Ok((table, note.into_iter().chain(warnings).collect()))
+        })
+    };
+    if usage.edition == Edition::Second {
+        let uncommented = comments::uncommented(&candidates);
+        let Ok((table, mut warnings)) = without_comments(&uncommented) else {
+            return without_comments(&candidates);
+        };
+        // No placeholder confirms that the comment was not the header.
+        if uncommented[0].line > candidates[0].line && uncommented.iter().all(|it| it.matches == 0)
+        {
+            warnings.insert(0, Warning { line: uncommented[0].line, kind: Kind::TitleSkipped });
+        }
+        return Ok((table, warnings));
+    }
+    let with_comments = find_header(&candidates, |header| {
+        let (table, warnings) = parse_from(header, usage)?;
+        let lines = comments::strip(header).1.into_iter().take(warning::SHOWN_MAX);
+        let kept = lines.map(|line| Warning { line, kind: Kind::CommentKept });
+        Ok((table, kept.chain(warnings).collect()))
+    });
+    with_comments.or_else(|_error| without_comments(&candidates))
+}
+
+/// Parses the table from the candidate that is most likely to be its header.
+fn find_header(
+    candidates: &[Candidate<'_>],
+    parse_from: impl Fn(Candidate<'_>) -> Parsed,
+) -> Parsed {
     let first = *candidates.first().ok_or(TableError::Empty)?;
     let matches = candidates.iter().map(|candidate| candidate.matches).max().unwrap_or(0);
     if matches == 0 {
@@ -132,7 +179,7 @@ fn parse(text: &str, placeholders: &BTreeSet<String>) -> Result<(Table, Vec<Warn
     }
     // A title line may mention the columns too. It is rejected when the rows do not match it.
     let mut failure = TableError::Empty;
-    for candidate in candidates.into_iter().filter(|candidate| candidate.matches == matches) {
+    for candidate in candidates.iter().copied().filter(|candidate| candidate.matches == matches) {
         match parse_from(candidate) {
             Ok((table, mut warnings)) => {
                 let skipped_text = &first.text[..first.text.len() - candidate.text.len()];
@@ -153,13 +200,13 @@ fn without_fence(text: &str) -> &str {
     inner.map_or(text, |inner| inner.trim_start_matches(char::is_alphabetic))
 }
 
-fn parse_from(candidate: Candidate<'_>) -> Result<(Table, Vec<Warning>), TableError> {
+fn parse_from(candidate: Candidate<'_>, usage: Usage<'_>) -> Parsed {
     let mut rows = Rows::default();
     let Some(separator) = candidate.separator else {
         for (line, text) in (candidate.line..).zip(candidate.text.lines()) {
             rows.add(line, text.split_whitespace())?;
         }
-        return rows.finish(None);
+        return rows.finish(None, usage);
     };
     let bytes = candidate.text.as_bytes();
     let mut reader = ReaderBuilder::new()
@@ -177,7 +224,7 @@ fn parse_from(candidate: Candidate<'_>) -> Result<(Table, Vec<Warning>), TableEr
         let skipped = ends.filter(|byte| **byte == b'\n').count() as u64;
         rows.add(candidate.line + line - 1 + skipped, record.iter())?;
     }
-    rows.finish(Some(separator))
+    rows.finish(Some(separator), usage)
 }
 
 /// Builds a table row by row.
@@ -187,6 +234,8 @@ struct Rows {
     cells: String,
     /// The line of each row.
     lines: Vec<u64>,
+    /// Whether the header's first cell is `#`, which is either a marker or a column of numbers.
+    starts_with_hash: bool,
 }
 
 impl Rows {
@@ -206,6 +255,9 @@ impl Rows {
         if self.columns.is_empty() {
             return self.set_header(line, &cells);
         }
+        if std::mem::take(&mut self.starts_with_hash) && cells.len() == self.columns.len() + 1 {
+            self.columns.insert(0, "#".to_owned());
+        }
         let (found, columns) = (cells.len(), self.columns.len());
         if found != columns {
             return Err(TableError::Ragged { line, found, columns });
@@ -224,6 +276,7 @@ impl Rows {
     /// Sets the column names. Some programs prefix the header with `#`, which is removed.
     fn set_header(&mut self, line: u64, cells: &[&str]) -> Result<(), TableError> {
         let mut cells: Vec<&str> = cells.to_vec();
+        self.starts_with_hash = cells.len() > 1 && cells[0] == "#";
         match cells.first().map(|first| first.trim_start_matches('#').trim_start()) {
             Some("") if cells.len() > 1 => drop(cells.remove(0)),
             Some(first) => cells[0] = first,
@@ -237,13 +290,14 @@ impl Rows {
         Ok(())
     }
 
-    fn finish(self, separator: Option<u8>) -> Result<(Table, Vec<Warning>), TableError> {
+    fn finish(self, separator: Option<u8>, usage: Usage<'_>) -> Parsed {
         if self.columns.is_empty() {
             return Err(TableError::Empty);
         }
         let (cells, mut warnings) =
             number::normalise(&self.cells, &self.columns, &self.lines, separator);
         let table = Table::new(self.columns, cells)?;
+        warnings.extend(warning::empty_groups(&table, &self.lines, usage.groups));
         warnings.extend(warning::suspicious_rows(&table, &self.lines));
         Ok((table, warnings))
     }
@@ -276,7 +330,9 @@ mod tests {
 
     /// Parses a table, and renders it with `|` between cells and `/` between rows.
     fn read(text: &str) -> String {
-        let table = match parse(text, &BTreeSet::new()) {
+        let none = &BTreeSet::new();
+        let usage = Usage { edition: Edition::First, placeholders: none, groups: none };
+        let table = match parse(text, usage) {
             Ok((table, _)) => table,
             Err(error) => return error.to_string(),
         };
@@ -328,6 +384,25 @@ mod tests {
             ("a\nx\0y\n", ":2: a cell contains a zero byte"),
         ] {
             assert!(read(text).contains(expected), "{text:?}: {}", read(text));
+        }
+    }
+
+    #[test]
+    fn second_edition_skips_comments_but_not_a_marked_header() {
+        for (placeholders, text, columns, rows, warnings) in [
+            ("a b", "#b,a\na,b\nx,y\n", "a|b", 1, 0),
+            ("a b", "## made by\n#a,b\nx,y\n#z,w\n", "a|b", 1, 2),
+            ("a b", "#,a,b\n1,x,y\n", "#|a|b", 1, 0),
+            ("a b", "a,b\n\"x\n#\",y\n", "a|b", 1, 0),
+            ("", "# Monday, by Anna\na,b\nx,y\n", "a|b", 1, 1),
+            ("", "#a,b\nx,y\n", "a|b", 1, 0),
+            ("", "# a b\n1 2\n3 4\n", "a|b", 2, 0),
+        ] {
+            let placeholders = &placeholders.split_whitespace().map(str::to_owned).collect();
+            let usage = Usage { edition: Edition::Second, placeholders, groups: &BTreeSet::new() };
+            let (table, notes) = parse(text, usage).unwrap();
+            let found = (table.columns().join("|"), table.count(), notes.len());
+            assert_eq!(found, (columns.to_owned(), rows, warnings), "{text:?}");
         }
     }
 }

@@ -9,21 +9,24 @@ use manyhands_core::job::private::JobSecret;
 use manyhands_proto::v1::DescribeRequest;
 use toml::Spanned;
 
+use super::context::ReadContext;
+use super::edition::Edition;
 use super::inputs::output_pattern;
 use super::job::{JobFile, SourceJob, Stage, Upstream};
 use super::path_scope::PathScope;
 use super::raw::RawJob;
-use super::resolve::{ReadContext, resolve_job};
+use super::resolve::resolve_job;
 use super::source::SourceText;
 use super::text::{parse, read_text};
 use super::workflow_error::WorkflowError;
-use super::{FileCache, JobFileError, Problem, fan_out, outputs};
+use super::{FileCache, JobFileError, Problem, fan_out, order, outputs, streams};
 
 /// A parsed job file whose referenced files have not been read yet.
 #[derive(Debug)]
 pub struct WorkflowFile {
     source: SourceText,
     scope: PathScope,
+    edition: Edition,
     name: String,
     /// The stages in dependency order. A file without `[[stage]]` has one stage with an empty name.
     stages: Vec<(String, RawJob)>,
@@ -62,20 +65,22 @@ impl WorkflowFile {
         let raw = parse(&source)?;
         let name = raw.name.get_ref().clone();
         let public = super::public::read(&source, scope, &raw)?;
+        let edition = stages::edition(&source, &raw)?;
         let mut stages = stages::split(&source, raw)?;
-        for (_, stage) in &mut stages {
+        for (name, stage) in &mut stages {
             if stage.module.span().is_empty() {
                 let problem = Problem::Toml("missing field `module`".to_owned());
                 return Err(source.error(stage.name.span(), problem));
             }
             outputs::check(&source, stage)?;
             fan_out::rewrite_inputs(stage);
+            streams::separate(&source, edition, name, stage)?;
             let module = stage.module.get_mut();
             if !scope.allows(module) {
                 module.drain(..module.rfind(['/', '\\']).map_or(0, |at| at + 1));
             }
         }
-        Ok(Self { source, scope, name, stages, public })
+        Ok(Self { source, scope, edition, name, stages, public })
     }
 
     /// The `[public]` table, for [`Session::describe`](crate::session::Session::describe).
@@ -108,7 +113,11 @@ impl WorkflowFile {
         cache: &FileCache,
         jobs: &BTreeMap<u64, SourceJob>,
     ) -> Result<Workflow, JobFileError> {
-        let context = ReadContext { source: &self.source, secret, scope: self.scope, cache };
+        let Self { ref source, scope, edition, .. } = *self;
+        let inputs = || self.stages.iter().flat_map(|(_, stage)| stage.origins());
+        let groups = inputs().filter_map(|input| input.group_by).flat_map(Spanned::into_inner);
+        let groups = groups.map(|name| name.get_ref().to_lowercase()).collect();
+        let context = ReadContext { source, secret, scope, cache, edition, groups };
         let axes = self.stages.iter().flat_map(|(_, stage)| &stage.axis).map(Spanned::get_ref);
         let tables = axes.filter(|axis| axis.stage.is_none()).flat_map(|axis| &axis.table);
         let sheets: Vec<&str> = tables.map(|path| path.get_ref().as_str()).collect();
@@ -116,7 +125,14 @@ impl WorkflowFile {
         for (name, raw) in &self.stages {
             let is_stage = !name.is_empty();
             let upstream = Upstream { is_stage, stages: &stages, optional, sheets: &sheets, jobs };
-            let (job, original_module) = resolve_job(&context, raw, &upstream)?;
+            let (mut job, original_module) = resolve_job(&context, raw, &upstream)?;
+            let is_gathered = is_stage && inputs().any(|it| it.gathers() || it.pairs.is_some());
+            let warnings = [
+                order::warning(&job.manifest, edition, is_gathered),
+                streams::shared_warning(raw, &job.manifest, &upstream),
+                streams::replicate_warning(&job.manifest, &job.module),
+            ];
+            job.add_warnings(warnings.into_iter().flatten());
             let temporary = raw.temporary.iter().map(|it| output_pattern(it.get_ref())).collect();
             stages.push(Stage { name: name.clone(), job, temporary, original_module });
         }

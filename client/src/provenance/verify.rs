@@ -205,7 +205,7 @@ fn read<'a>(
     let stand_in = || converged_at(record, manifest, index).filter(|_| is_end);
     let unit = outputs(record, index).or_else(|| outputs(record, stand_in()?));
     let Some(outputs) = unit.filter(|_| !wanted.dependency.is_control) else { return Vec::new() };
-    let files = outputs.iter().filter(|(name, ..)| wanted.matches(name));
+    let files = wanted.select(outputs.iter(), |(name, ..)| name).into_iter();
     let files =
         files.filter_map(|(name, digest, bytes)| Some((&**name, digest.parse().ok()?, *bytes)));
     match files.collect::<Vec<_>>() {

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use manyhands_core::internal::HostChoice;
-use manyhands_core::job::manifest::Manifest;
+use manyhands_core::job::manifest::{Manifest, profile};
 use manyhands_proto::convert::{Fault, MANIFEST_SIGNATURE};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::v1;
@@ -77,15 +77,22 @@ pub async fn submit_reusing(
     }
 }
 
-/// Whether the job file asks for a confidential job. Fails if it has a restriction that the
-/// coordinator would ignore, so that nothing is uploaded.
+/// Whether the job file asks for a confidential job. Fails if it has a key that the coordinator
+/// would ignore, so that nothing is uploaded.
 pub(super) async fn is_confidential(
     session: &Session,
     manifest: &Manifest,
 ) -> Result<bool, Status> {
     let restrictions = manifest.restrictions().resolve();
-    if !restrictions.is_empty() {
-        let feature = if restrictions.is_confidential { "`confidential`" } else { "`hosts`" };
+    let has_natural_order = manifest.draft().app.profile >= profile::NATURAL_ORDER
+        || manifest.plan().iter().flat_map(|plan| &plan.fan_out).any(|it| it.has_natural_order);
+    let features = [
+        (restrictions.is_confidential, "`confidential`"),
+        (!restrictions.is_empty(), "`hosts`"),
+        (has_natural_order, "the order of files in `edition = 2`"),
+    ];
+    if let Some((_, feature)) = features.into_iter().find(|(is_used, _)| *is_used) {
+        // This call is as old as all of these features.
         let defaults = session.confidentiality().defaults(v1::DefaultsRequest {}).await;
         defaults.map_err(|status| explain_unsupported(status, Some(feature)))?;
     }

@@ -10,6 +10,9 @@ use crate::job_file::{JobFile, Stage, Workflow};
 use crate::session::Session;
 use crate::upload::{self, Uploaded};
 
+/// A submission with this many bytes of files is first sent without them.
+const CHECKED_FIRST_BYTES_MIN: u64 = 1 << 20;
+
 /// How to submit a workflow.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
@@ -20,7 +23,7 @@ pub struct Options {
     pub replace: bool,
     /// Submit nothing, and report what would be computed.
     pub dry_run: bool,
-    /// For a plain job: an earlier job whose results it takes even if their random numbers differ.
+    /// An earlier job or workflow whose results it takes even if their random numbers differ.
     pub reuse: Option<u64>,
     /// The submitted jobs that the stages read.
     pub sources: Vec<u64>,
@@ -39,18 +42,9 @@ pub async fn submit_workflow(
     workflow: &Workflow,
     options: &Options,
 ) -> Result<(v1::SubmitPlanReply, Vec<Uploaded>), SubmitError> {
-    let (mut stages, mut uploads) = (Vec::new(), Vec::new());
-    let mut confidential = Vec::new();
-    for stage in &workflow.stages {
-        confidential.push(is_confidential(session, &stage.job.manifest).await?);
-    }
+    let (mut stages, mut confidential) = (Vec::new(), Vec::new());
     for (number, Stage { job, temporary, .. }) in workflow.stages.iter().enumerate() {
-        let blobs = job.blobs.iter().filter(|blob| !options.dry_run || blob.digest == job.digest);
-        let (client, blobs) = (session.blobs(), Vec::from_iter(blobs.cloned()));
-        uploads.push(
-            upload::upload_via(&client, Some(session.transfers()), blobs, confidential[number])
-                .await?,
-        );
+        confidential.push(is_confidential(session, &job.manifest).await?);
         stages.push(submit_plan_request::Stage {
             submit: Some(signed_request(identity, job)),
             excludes_browsers: !job.manifest.allows_browsers(),
@@ -61,20 +55,49 @@ pub async fn submit_workflow(
     let Options { fresh, replace, dry_run, reuse: extends, .. } = *options;
     let (name, sources) = (workflow.name.clone(), options.sources.clone());
     let request = v1::SubmitPlanRequest { name, stages, sources, fresh, replace, dry_run, extends };
-    let reply = match session.plans().submit(request).await {
-        Err(status) if status.code() == Code::Unimplemented => {
-            Box::pin(submit_separately(session, identity, workflow, options)).await?
+    let mut uploads = vec![Uploaded::default(); workflow.stages.len()];
+    let blobs = workflow.stages.iter().flat_map(|stage| &stage.job.blobs);
+    let is_large = blobs.map(|blob| blob.size_bytes).sum::<u64>() >= CHECKED_FIRST_BYTES_MIN;
+    let mut lost = 0;
+    // With the manifests alone, the coordinator can refuse the job before its files are uploaded.
+    for manifests_only in [true, false] {
+        if manifests_only && !is_large && !dry_run {
+            continue;
         }
-        response => {
-            let reply = response?.into_inner().message().await?;
-            reply
-                .ok_or_else(|| Status::unavailable("the coordinator sent no reply; submit again"))?
+        for ((stage, sum), confidential) in
+            workflow.stages.iter().zip(&mut uploads).zip(&confidential)
+        {
+            let JobFile { blobs, digest, .. } = &stage.job;
+            let blobs = blobs.iter().filter(|blob| !manifests_only || blob.digest == *digest);
+            let (client, blobs) = (session.blobs(), Vec::from_iter(blobs.cloned()));
+            let new = upload::upload_via(&client, Some(session.transfers()), blobs, *confidential)
+                .await?;
+            let count = sum.blobs + new.blobs;
+            let total = if manifests_only && dry_run { 1 } else { stage.job.blobs.len() };
+            let (size_bytes, present) =
+                (sum.size_bytes + new.size_bytes, total.saturating_sub(count));
+            *sum = Uploaded { blobs: count, size_bytes, present };
         }
-    };
-    match reply.missing.len() {
-        0 => Ok((reply, uploads)),
-        lost => Err(SubmitError::Lost(lost)),
+        let reply = match session.plans().submit(request.clone()).await {
+            Err(status) if status.code() == Code::Unimplemented && manifests_only && !dry_run => {
+                continue;
+            }
+            Err(status) if status.code() == Code::Unimplemented => {
+                Box::pin(submit_separately(session, identity, workflow, options)).await?
+            }
+            response => {
+                let reply = response?.into_inner().message().await?;
+                reply.ok_or_else(|| {
+                    Status::unavailable("the coordinator sent no reply; submit again")
+                })?
+            }
+        };
+        lost = reply.missing.len();
+        if lost == 0 {
+            return Ok((reply, uploads));
+        }
     }
+    Err(SubmitError::Lost(lost))
 }
 
 /// Submits to a coordinator of an earlier release: each stage as a job, and then the workflow.

@@ -12,6 +12,7 @@ mod fortran;
 mod output;
 mod overrides;
 mod running;
+mod seeding;
 mod sources;
 mod speed;
 mod tutorial;
@@ -63,6 +64,10 @@ const TESTS: &[(&str, Test)] = trials!(
     running::files_may_be_named_like_folders,
     running::cpu_limit_is_checked,
     running::time_budget_ends_after_the_same_work,
+    seeding::c_idioms_give_distinct_streams,
+    seeding::cxx_idioms_give_distinct_streams,
+    seeding::fortran_idioms_give_distinct_streams,
+    seeding::program_without_a_seed_source_gets_a_warning,
     speed::hot_spots_name_library_code_and_its_user,
     speed::hot_spots_find_code_without_loops,
     speed::hot_spots_show_lost_vector_code,

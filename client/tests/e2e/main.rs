@@ -8,6 +8,7 @@
 mod backups;
 mod bad_input;
 mod check;
+mod clock_jumps;
 mod cluster;
 mod colluders;
 mod confidential;
@@ -23,6 +24,7 @@ mod examples;
 mod failing_programs;
 mod handover;
 mod joining;
+mod large_results;
 mod large_units;
 mod malicious_peer;
 mod operator;

@@ -98,7 +98,7 @@ async fn peek(invite: &str) -> u64 {
     };
     send(Outgoing::Hello(v1::Hello { capabilities: Some(capabilities), ..Default::default() }))
         .await;
-    send(Outgoing::Want(v1::Want { leases: 1, outlook: None, slots: None })).await;
+    send(Outgoing::Want(v1::Want { leases: 1, ..Default::default() })).await;
     let mut stream = work.attach(ReceiverStream::new(messages)).await.unwrap().into_inner();
     let lease = loop {
         let message = stream.next().await.unwrap().unwrap().message;

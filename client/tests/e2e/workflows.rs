@@ -4,9 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
 
-use manyhands_test_support::clock::Clock;
-
-use crate::grid::{Grid, JobNumber};
+use crate::grid::{Grid, JobNumber, expire_grace};
 use crate::process::{stderr, stdout};
 
 /// `copy.wasm` prints its standard input, and `join.wasm` the files that its arguments name.
@@ -154,11 +152,7 @@ fn one_receipt_links_outputs_to_inputs_offline() {
 
 #[test]
 fn temporary_blobs_are_removed_and_come_back_for_an_edited_stage() {
-    let mut grid = Grid::stopped("blobs = { grace = '1 min', sweep = '1 s' }");
-    let clock = Clock::new(&grid.path("clock"));
-    grid.set_environment("coordinator", clock.environment());
-    grid.start_coordinator();
-    grid.join_as_scientist();
+    let mut grid = Grid::start_with("blobs = { grace = '1 min', sweep = '1 s' }");
     ["ada", "grace"].iter().for_each(|name| grid.add_worker(name, name, ""));
     let text = "name = 'study'\nmodule = 'join.wasm'\n\
         [[stage]]\nname = 'twice'\nargs = ['large.txt', 'large.txt']\n\
@@ -166,10 +160,8 @@ fn temporary_blobs_are_removed_and_come_back_for_an_edited_stage() {
         [[stage]]\nname = 'join'\nargs = ['a', 'a']\ninput = [{ stage = 'twice', path = 'a' }]";
     assert!(joined(&grid.finish(grid.submit(&write(&grid, text)))) == large().repeat(4));
     let blob = grid.blob(large().repeat(2).as_bytes());
-    clock.set(120);
+    expire_grace(&blob);
     grid.wait_until(|_| !blob.exists());
-    // New files get their times from the real clock, and must not look expired.
-    clock.set(0);
     grid.crash_coordinator();
     assert!(!grid.ok(&["why", "job", "1"]).contains("warning"));
     let job = grid.submit(&write(&grid, &text.replace("['a', 'a']", "['a', 'a', 'a']")));

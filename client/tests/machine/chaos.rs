@@ -7,7 +7,6 @@
 //!
 //! Even seeds run two workers, odd ones three.
 
-mod disk;
 mod workload;
 
 use std::collections::BTreeMap;
@@ -19,8 +18,8 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::Value;
 
-use self::disk::Disk;
 use self::workload::Workload;
+use crate::disk::Disk;
 use crate::grid::{Grid, JobNumber};
 use crate::process::{children, stdout};
 use crate::random::Random;
@@ -163,7 +162,7 @@ impl Chaos {
         let names = [COORDINATOR, "ada", "grace", "mary"];
         let mut machines = Vec::new();
         for name in &names[..if seed.is_multiple_of(2) { 3 } else { 4 }] {
-            let (disk, clock) = (Disk::mount(grid.path(name))?, Clock::new(&grid.path(name)));
+            let (disk, clock) = (Disk::mount(grid.path(name), 256)?, Clock::new(&grid.path(name)));
             grid.set_environment(name, clock.environment());
             machines.push(Machine { name, disk, clock, fault: None });
         }

@@ -9,6 +9,8 @@ mod cgroup;
 #[cfg(target_os = "linux")]
 mod chaos;
 mod consent;
+#[cfg(target_os = "linux")]
+mod disk;
 mod page;
 #[cfg(target_os = "linux")]
 mod proxy;
@@ -25,6 +27,7 @@ fn main() -> std::process::ExitCode {
         chaos::decisions_of_a_caught_liar_are_revised,
         consent::join_page_offers_the_download_for_the_visitors_system,
         consent::worker_joins_only_after_consent_in_the_browser,
+        disk::full_disk_is_named_and_deleting_a_job_frees_it,
         cgroup::worker_creates_child_cgroups_and_removes_them,
         cgroup::doctor_reports_whether_the_cgroup_is_delegated,
         page::page_updates_live_and_accepts_commands,

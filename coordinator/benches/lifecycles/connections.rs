@@ -135,7 +135,7 @@ async fn hosts(invite: &str, node: usize) {
         let channel = link::connect(invite.endpoint(), &identity(number)).await.unwrap();
         let mut work = WorkClient::new(channel);
         work.enrol(enrolment(&format!("host {number}"), "")).await.unwrap();
-        let want = Message::Want(v1::Want { leases: 2, outlook: None, slots: None });
+        let want = Message::Want(v1::Want { leases: 2, ..Default::default() });
         let messages = [Message::Hello(v1::Hello::default()), want];
         let messages = stream::iter(messages.map(|it| v1::WorkerMessage { message: Some(it) }));
         let mut receiver =

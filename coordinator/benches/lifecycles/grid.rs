@@ -111,7 +111,7 @@ impl Grid {
         let mut blobs = BlobsClient::new(channel);
         for bytes in [Bytes::from_static(MODULE), manifest] {
             let (digest, size_bytes) = (digest_bytes(Digest::of(&bytes)), bytes.len() as u64);
-            let head = Some(v1::PutHead { confidential: false, digest, size_bytes });
+            let head = Some(v1::PutHead { offset: None, confidential: false, digest, size_bytes });
             blobs.put(tokio_stream::iter([v1::PutChunk { head, data: bytes }])).await.unwrap();
         }
         let signature = operator.sign(MANIFEST_SIGNATURE, &digest.0);

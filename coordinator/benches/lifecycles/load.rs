@@ -271,7 +271,7 @@ impl Stream {
             statement::sign(&self.identity, &mut batch);
             send(&self.sender, Out::Reports(batch)).await;
         }
-        send(&self.sender, Out::Want(v1::Want { leases: want, outlook: None, slots: None })).await;
+        send(&self.sender, Out::Want(v1::Want { leases: want, ..Default::default() })).await;
     }
 
     /// Waits for leases, and for the acknowledgement of reports if there were any; `None` when the

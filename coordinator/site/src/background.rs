@@ -117,9 +117,15 @@ async fn add_new_rows(site: &SiteState) -> Result<u64, Status> {
     }
     let rows = sums.rows;
     if rows > 0 {
-        site.community.write(move |db| sums.store(db, summed, clock::now())).await?;
+        let now = confirmed_time(site);
+        site.community.write(move |db| sums.store(db, summed, now)).await?;
     }
     Ok(rows)
+}
+
+/// The time by which rows are deleted. A brief jump of the system clock does not advance it.
+fn confirmed_time(site: &SiteState) -> Timestamp {
+    clock::now().min(site.grid.engine_time())
 }
 
 /// Expires sessions, sends notices to workers, and refreshes open pages. Runs until dropped.
@@ -127,7 +133,7 @@ pub(crate) async fn publish_changes(site: &SiteState) {
     let mut previous = None;
     loop {
         let now = clock::now();
-        if site.sessions.sweep(now).await.is_ok()
+        if site.sessions.sweep(confirmed_time(site)).await.is_ok()
             && site.grid.remote_control().sweep().await.is_ok()
             && let Ok(notices) = notices(site, now).await
         {

@@ -1,35 +1,55 @@
-//! The engine's clock: the system time, except that it never runs backwards.
-//!
-//! The engine stores deadlines and retry times as instants. If its clock were set back by a day,
-//! they would all wait for a day. So after such a step this clock keeps running, a little slower
-//! than real time, until the system time has caught up.
+//! The engine's clock: a [`SteadyClock`] on the system's clocks.
 
-use std::sync::Mutex;
-use std::time::Instant;
+use std::sync::{LazyLock, Mutex};
+use std::time::{Instant, SystemTime};
 
 use manyhands_core::base::limits::{JOBS_OPEN_MAX, PAGE_MAX};
 use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::internal::SteadyClock;
 use manyhands_core::store::{Store, StoreError};
 
 use crate::sync::lock;
 
-/// Speed of the clock while it is ahead of the system time.
-const SLEW_PERCENT: u64 = 90;
 /// Retries are never scheduled this far ahead, so a later one proves that the clock was set back.
 const RETRY_AHEAD_MAX: Span = Span::minutes(30);
 
-/// The last external time that the clock adopted, and when it did.
-static ANCHOR: Mutex<Option<(Timestamp, Instant)>> = Mutex::new(None);
+static CLOCK: Mutex<SteadyClock> = Mutex::new(SteadyClock::NEW);
 
 pub(crate) fn now() -> Timestamp {
-    at_least(super::now())
+    readings().0
+}
+
+/// The engine's time, for the file timestamps that decide when a blob is removed.
+pub(crate) fn file_time() -> SystemTime {
+    match readings() {
+        // This is finer than a millisecond.
+        (engine, system) if engine == system => super::system_time(),
+        (engine, _) => super::to_file_time(engine),
+    }
+}
+
+/// The engine's time and the system time, at the same moment.
+fn readings() -> (Timestamp, Timestamp) {
+    let (mut clock, system) = (lock(&CLOCK), super::now());
+    (clock.read(system, monotonic()), system)
+}
+
+/// Time that no change of the system clock affects.
+pub(crate) fn monotonic() -> Span {
+    static START: LazyLock<Instant> = LazyLock::new(Instant::now);
+    Span(u64::try_from(START.elapsed().as_millis()).unwrap_or(u64::MAX))
 }
 
 /// Converts an instant of the system clock, such as the expiry of a new invite.
 pub(crate) fn from_system(at: Timestamp) -> Timestamp {
-    let mut anchor = lock(&ANCHOR);
-    let system = super::now();
-    at.plus(advance(&mut anchor, system, Instant::now()).since(system))
+    let (engine, system) = readings();
+    at.plus(engine.since(system)).minus(system.since(engine))
+}
+
+/// Converts an instant of the engine's clock, for display. The last instant means never.
+pub(crate) fn to_system(at: Timestamp) -> Timestamp {
+    let (engine, system) = readings();
+    if at.0 == u64::MAX { at } else { at.plus(system.since(engine)).minus(engine.since(system)) }
 }
 
 /// Continues from the latest time in the store. A coordinator that starts without open jobs
@@ -46,42 +66,11 @@ pub(crate) fn resume(store: &dyn Store) -> Result<(), StoreError> {
     while let Some(ready_at) = store.next_ready_at(latest.plus(RETRY_AHEAD_MAX))? {
         latest = ready_at;
     }
-    let ahead = at_least(latest).since(super::now());
+    let mut clock = lock(&CLOCK);
+    clock.advance_to(latest, monotonic());
+    let ahead = latest.since(super::now());
     if ahead > Span::minutes(1) {
         tracing::warn!(%ahead, "the system clock was set back: using the last recorded time");
     }
     Ok(())
-}
-
-fn at_least(time: Timestamp) -> Timestamp {
-    advance(&mut lock(&ANCHOR), time, Instant::now())
-}
-
-fn advance(anchor: &mut Option<(Timestamp, Instant)>, time: Timestamp, now: Instant) -> Timestamp {
-    if let Some((base, since)) = *anchor {
-        let elapsed_ms = u64::try_from(now.duration_since(since).as_millis()).unwrap_or(0);
-        let slewed = base.plus(Span(elapsed_ms.saturating_mul(SLEW_PERCENT) / 100));
-        if slewed >= time {
-            return slewed;
-        }
-    }
-    *anchor = Some((time, now));
-    time
-}
-
-#[cfg(test)]
-mod tests {
-    use std::time::Duration;
-
-    use super::*;
-
-    #[test]
-    fn follows_forward_steps_and_slews_after_backward_steps() {
-        let (mut anchor, start) = (None, Instant::now());
-        let readings = [(0, 1_000), (100, 9_000), (200, 8_100), (1_100, 9_000), (20_100, 28_000)];
-        let times = readings.map(|(ms, system)| {
-            advance(&mut anchor, Timestamp(system), start + Duration::from_millis(ms)).0
-        });
-        assert_eq!(times, [1_000, 9_000, 9_090, 9_900, 28_000]);
-    }
 }

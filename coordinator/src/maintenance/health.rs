@@ -8,6 +8,7 @@ use tokio::task::spawn_blocking;
 use crate::shared::Shared;
 use crate::storage::blobs::{BlobError, WatermarkAction};
 use crate::storage::folder::WATERMARK;
+use crate::storage::spare;
 use crate::storage::watermark::Watermark;
 
 const CHECK_EVERY: Duration = Duration::from_secs(2);
@@ -16,8 +17,12 @@ const CHECK_EVERY: Duration = Duration::from_secs(2);
 pub(crate) async fn watch_blobs(shared: Arc<Shared>) {
     let mut logged = None;
     loop {
-        let blobs = shared.blobs.clone();
-        drop(spawn_blocking(move || blobs.measure_space()).await);
+        let (blobs, data) = (shared.blobs.clone(), shared.config.data_dir.clone());
+        let measure = move || {
+            blobs.measure_space();
+            spare::reserve(&data)
+        };
+        drop(spawn_blocking(measure).await);
         let outage = shared.blobs.outage();
         let kind = outage.as_ref().map(std::mem::discriminant);
         match &outage {

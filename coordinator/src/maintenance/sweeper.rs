@@ -1,35 +1,48 @@
 //! The periodic *sweep* deletes expired jobs, and removes unreferenced blobs and secrets.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::UNIX_EPOCH;
+use std::time::{Duration, SystemTime};
 
 use manyhands_core::api::command::{Administer, Command, Delete, ExpiryMark};
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::JobId;
 use manyhands_core::base::limits::PAGE_MAX;
-use manyhands_core::base::time::Span;
+use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::internal::{BlobAccess, ReaderChange};
 use manyhands_core::job::Job;
 use manyhands_core::job::retention::Action;
 use manyhands_core::query::{own_stages, temporary_since};
 use manyhands_core::store::{Store, StoreError};
 use manyhands_store::SqlStore;
+use tokio::task::spawn_blocking;
+use tokio::time::timeout;
 
 use crate::auth::engine_key;
 use crate::clock;
+use crate::config::to_span;
 use crate::engine::EngineError;
 use crate::shared::Shared;
 use crate::storage::blobs::{BlobError, BlobStats, Blobs, Swept, WatermarkAction};
 use crate::storage::references::{ReferenceError, References, all_jobs};
 use crate::storage::watermark::Watermark;
+use crate::sync::lock;
+
+/// How long a request may take from confirming a blob to storing its reference.
+const REFERENCE_DELAY: Duration = Duration::from_secs(2);
 
 /// Runs until dropped.
 pub(crate) async fn run(shared: Arc<Shared>) {
+    // A database without a record gets one before the clock can change.
+    if matches!(shared.reader.read(|store| store.uptime()).await, Ok(None)) {
+        store_uptime(&shared).await;
+    }
     loop {
-        tokio::time::sleep(shared.config.blobs.sweep).await;
+        drop(timeout(shared.config.blobs.sweep, shared.sweep_requested.notified()).await);
         let cache = shared.blobs.clone();
-        drop(tokio::task::spawn_blocking(move || cache.expire_cache()).await);
+        drop(spawn_blocking(move || cache.expire_cache()).await);
+        let refused = std::mem::take(&mut *lock(&shared.refused_blobs));
         if !is_owner(&shared).await {
             continue;
         }
@@ -44,23 +57,16 @@ pub(crate) async fn run(shared: Arc<Shared>) {
         if let Err(error) = discard_temporary_outputs(&shared).await {
             tracing::error!(%error, "cannot delete workflows' intermediate outputs; will retry");
         }
-        let (blobs, secrets) = (shared.blobs.clone(), shared.secrets.clone());
-        let (grace, database) = (shared.config.blobs.grace, shared.database.clone());
-        let sweep = move || {
-            let (started_at, store) = (clock::file_time(), database.reader()?);
-            let reused = reuse_counts(&store)?;
-            let mut references = References::collect(&store, &blobs, &secrets)?;
-            references.is_partial |= reuse_counts(&store)? != reused;
-            if !references.damage.is_empty() {
-                blobs.request_scan();
-            }
-            let is_referenced = |digest: &Digest| references.may_need(digest);
-            let before = started_at.checked_sub(grace).unwrap_or(UNIX_EPOCH);
-            secrets.sweep(before, is_referenced).map_err(BlobError::Io)?;
-            let swept = blobs.sweep_since(started_at, is_referenced)?;
-            Ok::<_, ReferenceError>((swept, unused_readers(&store, &blobs, &references)?))
-        };
-        match tokio::task::spawn_blocking(sweep).await {
+        let state = Arc::clone(&shared);
+        match spawn_blocking(move || end_grace(&state, refused)).await {
+            Ok(Ok(true)) => tokio::time::sleep(REFERENCE_DELAY).await,
+            Ok(Ok(false)) | Err(_) => {}
+            Ok(Err(error)) => tracing::error!(%error, "cannot free unused files early"),
+        }
+        // This also waits for the commands that were sent before.
+        store_uptime(&shared).await;
+        let state = Arc::clone(&shared);
+        match spawn_blocking(move || sweep(&state)).await {
             Ok(Ok((Swept { removed: BlobStats { blobs, bytes }, left }, unused))) => {
                 drop_readers(&shared, &unused).await;
                 shared.metrics.set_blob_bytes(left.bytes);
@@ -72,6 +78,52 @@ pub(crate) async fn run(shared: Arc<Shared>) {
             Err(_cancelled) => return,
         }
     }
+}
+
+/// Stores the uptime. After an error, that time may not count after a restart.
+async fn store_uptime(shared: &Shared) {
+    let uptime = shared.uptime.with(|uptime, _| uptime.clone());
+    drop(shared.engine.call(Command::SetUptime(uptime)).await);
+}
+
+/// Ends the grace period of the `refused` blobs and, if the disk is full, of deleted jobs' blobs.
+/// Returns whether there were any. Blocks.
+fn end_grace(shared: &Shared, mut unwanted: BTreeSet<Digest>) -> Result<bool, ReferenceError> {
+    let Shared { blobs, secrets, .. } = shared;
+    if blobs.remote().is_none() && shared.is_disk_full() {
+        let (store, before) = (shared.database.reader()?, clock::timestamp(grace_start(shared)));
+        for id in 1..=store.last_ids()?.job {
+            if let Some(job) = store.job(JobId(id))?.filter(|job| job.deleted_at >= Some(before)) {
+                unwanted.extend(References::of_job(&store, &job, blobs, secrets)?);
+            }
+        }
+    }
+    let has_any = !unwanted.is_empty();
+    Ok(blobs.end_grace(unwanted).map(|()| has_any)?)
+}
+
+/// The time before which unreferenced blobs have had their grace period.
+fn grace_start(shared: &Shared) -> SystemTime {
+    let grace = to_span(shared.config.blobs.grace);
+    let start = shared.uptime.with(|uptime, _| uptime.ago(grace));
+    // A blob whose grace was ended has the time zero.
+    clock::to_file_time(start.unwrap_or(Timestamp(0)).max(Timestamp(1_000)))
+}
+
+/// Removes unreferenced blobs and secrets. Also returns the blobs whose readers can go. Blocks.
+fn sweep(shared: &Shared) -> Result<(Swept, Vec<Digest>), ReferenceError> {
+    let Shared { blobs, secrets, .. } = shared;
+    let (before, store) = (grace_start(shared), shared.database.reader()?);
+    let reused = reuse_counts(&store)?;
+    let mut references = References::collect(&store, blobs, secrets)?;
+    references.is_partial |= reuse_counts(&store)? != reused;
+    if !references.damage.is_empty() {
+        blobs.request_scan();
+    }
+    let is_referenced = |digest: &Digest| references.may_need(digest);
+    secrets.sweep(before, is_referenced).map_err(BlobError::Io)?;
+    let swept = blobs.sweep_before(before, is_referenced)?;
+    Ok((swept, unused_readers(&store, blobs, &references)?))
 }
 
 /// The blobs that have a list of readers, but are neither stored nor referenced.
@@ -97,7 +149,8 @@ fn unused_readers(
 
 /// An upload adds its reader before its blob is stored, so recent readers stay.
 async fn drop_readers(shared: &Shared, blobs: &[Digest]) {
-    let change = ReaderChange::DropBefore(clock::engine::now().minus(Span::hours(24)));
+    let Some(before) = shared.uptime.with(|uptime, _| uptime.ago(Span::hours(24))) else { return };
+    let change = ReaderChange::DropBefore(before);
     for blobs in blobs.chunks(PAGE_MAX) {
         let command = Command::SetBlobAccess(BlobAccess { blobs: blobs.to_vec(), change });
         // After an error, the next sweep finds them again.
@@ -113,7 +166,7 @@ async fn is_owner(shared: &Shared) -> bool {
     let record = shared.is_leader().then_some(watermark);
     let action = record.map_or(WatermarkAction::Ignore, WatermarkAction::Record);
     let (blobs, database) = (shared.blobs.clone(), shared.database.clone());
-    match tokio::task::spawn_blocking(move || blobs.check_owner(&database, action)).await {
+    match spawn_blocking(move || blobs.check_owner(&database, action)).await {
         Ok(Ok(())) => true,
         Ok(Err(BlobError::NotOwner(_))) | Err(_) => false,
         Ok(Err(error)) => {
@@ -127,7 +180,8 @@ async fn is_owner(shared: &Shared) -> bool {
 async fn delete_expired_jobs(shared: &Shared) -> Result<(), EngineError> {
     let (keep, grace) = (shared.config.keep, shared.config.keep_grace);
     let jobs = shared.reader.read(|store| all_jobs(store)).await?;
-    for (job, action) in keep.plan(&jobs, grace, clock::engine::now()) {
+    let (uptime, now) = shared.uptime.with(|uptime, now| (uptime.clone(), now));
+    for (job, action) in keep.plan_in_uptime(&jobs, &uptime, grace, now) {
         match action {
             Action::Delete => delete(shared, job).await?,
             Action::Announce(at) => {
@@ -144,13 +198,13 @@ async fn delete_expired_jobs(shared: &Shared) -> Result<(), EngineError> {
 /// Discards temporary outputs that nothing has needed for the grace period of blobs. Until then, an
 /// edited later stage can read them without recomputing them.
 async fn discard_temporary_outputs(shared: &Shared) -> Result<(), EngineError> {
-    let (grace, now) = (shared.config.blobs.grace.as_millis(), clock::engine::now());
+    let grace = to_span(shared.config.blobs.grace);
     let jobs = shared.reader.read(|store| all_jobs(store)).await?;
     let has_temporary = |job: &Job| job.workflow.temporary_until > 0 && !job.workflow.is_discarded;
     for job in jobs.into_iter().filter(has_temporary) {
         let id = job.id;
         let since = shared.reader.read(move |store| temporary_since(store, &job)).await?;
-        if since.is_some_and(|since| u128::from(now.since(since).0) >= grace) {
+        if since.is_some_and(|since| shared.uptime.with(|uptime, _| uptime.since(since)) >= grace) {
             shared.engine.call(Command::Discard(id)).await?;
         }
     }

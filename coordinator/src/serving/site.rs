@@ -156,8 +156,7 @@ impl Grid for Adapter {
     }
 
     fn kept_until(&self, job: &Job) -> Option<Timestamp> {
-        let config = &self.shared.config;
-        config.keep.kept_until(job, config.keep_grace, clock::engine::now())
+        self.shared.expiry(job).0
     }
 
     fn read_job_file(&self, path: &Path, submitter: PublicKey) -> Result<UploadedJob, String> {

@@ -4,6 +4,9 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs as _, UdpSo
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::sync::mpsc;
+use std::thread;
+use std::time::Duration;
 
 use futures_util::future::OptionFuture;
 use manyhands_core::account::invite;
@@ -37,9 +40,10 @@ use crate::engine::{EngineError, EngineHandle, Hub, OpenEngineError, Reader};
 use crate::maintenance::scrub;
 use crate::metrics::SharedMetrics;
 use crate::shared::{
-    LeasedBlobs, NoticeFeed, Origin, Peers, Repairs, Shared, Start, UploadBudgets,
+    LeasedBlobs, NoticeFeed, Origin, Peers, Repairs, Shared, Start, UploadBudgets, UploadWaits,
+    UptimeTracker,
 };
-use crate::storage::blobs::{BlobError, WatermarkAction};
+use crate::storage::blobs::{BlobError, Blobs, WatermarkAction};
 use crate::storage::database::Database;
 use crate::storage::folder::{
     COMMUNITY, COORDINATORS, DATABASE, DataFolder, FolderError, KEY, STARTS, had_site,
@@ -67,7 +71,37 @@ impl Coordinator {
     /// When any of these steps fails. Only completed schema migrations persist.
     pub async fn start(config: Config) -> Result<Self, RunError> {
         allocator::switch_to_mimalloc();
+        let _notice = config.database.is_some().then(notice_if_slow);
         open(config).await
+    }
+}
+
+/// A start that takes longer than this is reported.
+const SLOW_START: Duration = Duration::from_secs(10);
+
+/// Logs what a start may be waiting for, until the result is dropped.
+fn notice_if_slow() -> mpsc::Sender<()> {
+    let (sender, receiver) = mpsc::channel();
+    let notify = move || {
+        let mut wait = SLOW_START;
+        while receiver.recv_timeout(wait) == Err(mpsc::RecvTimeoutError::Timeout) {
+            tracing::warn!(
+                "still starting: waiting for PostgreSQL or the bucket. A migration may be running, \
+                 or another session may hold locks on the grid's tables: see `pg_stat_activity`"
+            );
+            wait *= 2;
+        }
+    };
+    // The start blocks this thread. Without another one, only the notice is lost.
+    drop(thread::Builder::new().name("slow-start".to_owned()).spawn(notify));
+    sender
+}
+
+/// A copy of the database may run, with read-only blobs.
+fn check_blob_owner(blobs: &Blobs, database: &Database) -> Result<(), StorageError> {
+    match blobs.check_owner(database, WatermarkAction::Compare) {
+        Ok(()) | Err(BlobError::NotOwner(_)) => Ok(()),
+        Err(error) => Err(error.into()),
     }
 }
 
@@ -82,11 +116,7 @@ async fn open(config: Config) -> Result<Coordinator, RunError> {
     let start = starts::number(&starts_file, started_at)
         .map_err(|source| FolderError::Unusable { path: starts_file, source })?;
     let store = database.url().is_none().then(|| open_store(&config, &folder)).transpose()?;
-    match blobs.check_owner(&database, WatermarkAction::Compare) {
-        // A copy of the database may run, with read-only blobs.
-        Ok(()) | Err(BlobError::NotOwner(_)) => {}
-        Err(error) => return Err(StorageError::from(error).into()),
-    }
+    check_blob_owner(&blobs, &database)?;
 
     let (incoming, address) = listen(&config, &identity).await?;
     let monitor = OptionFuture::from(config.monitor.map(bind)).await.transpose()?;
@@ -102,12 +132,12 @@ async fn open(config: Config) -> Result<Coordinator, RunError> {
     let (community, site) = open_site(&config, &database, &engine, &invite).await?;
     let sessions = SessionStore::new(site.as_ref().map(|site| site.site.address()), database.url());
     admit_operator(&engine, &reader, key).await;
+    let uptime = UptimeTracker::load(&database.reader()?).map_err(StorageError::from)?;
 
     let public = public_address(&config, &invite);
     let peers =
         Peers::new(&identity, public, record, hosts_max, Start { at: started_at, number: start });
-    let percent = config.peers.budget_percent;
-    let has_swarm = config.peers.share && !config.plain;
+    let (percent, has_swarm) = (config.peers.budget_percent, config.peers.share && !config.plain);
     let origin = has_swarm.then(|| Origin::new(&identity, peers.tracker(), blobs.clone(), percent));
     let LocalState { hub, metrics, is_paused, draining } = local;
     let shared = Arc::new(Shared {
@@ -115,6 +145,10 @@ async fn open(config: Config) -> Result<Coordinator, RunError> {
         remote: RemoteControl::new(&sessions),
         sessions,
         uploads: UploadBudgets::new(config.uploads.daily),
+        upload_waits: UploadWaits::default(),
+        uptime,
+        refused_blobs: Default::default(),
+        sweep_requested: tokio::sync::Notify::new(),
         config,
         identity,
         engine,

@@ -135,6 +135,7 @@ pub(crate) fn blob(error: BlobError) -> Status {
         BlobError::Mismatch { .. } | BlobError::Size { .. } | BlobError::TooLarge { .. } => {
             Code::InvalidArgument
         }
+        BlobError::CannotResume => Code::Aborted,
         BlobError::NotHeld(_) => Code::NotFound,
         BlobError::Range { .. } => Code::OutOfRange,
         BlobError::Full | BlobError::Reserve | BlobError::NotOwner(_) => Code::Unavailable,

@@ -20,6 +20,7 @@ mod layout;
 pub(crate) mod listing;
 mod owner;
 mod parallel;
+mod partial;
 mod permits;
 mod reader;
 mod remote;

@@ -10,6 +10,7 @@ use manyhands_core::base::text::decode;
 use manyhands_os::{advice, disk};
 use serde::{Deserialize, Serialize};
 
+use super::spare;
 use crate::config::BucketUrl;
 
 /// The coordinator's private key, with mode 600.
@@ -165,7 +166,10 @@ impl DataFolder {
             );
         }
         match lock_with_retries(&lock) {
-            Ok(()) => Self { root: root.to_owned(), _lock: lock }.check_complete(),
+            Ok(()) => {
+                spare::release_if_full(root);
+                Self { root: root.to_owned(), _lock: lock }.check_complete()
+            }
             Err(TryLockError::WouldBlock) => Err(FolderError::InUse(root.to_owned())),
             Err(TryLockError::Error(source)) => Err(unusable(source)),
         }

@@ -54,15 +54,38 @@ impl References {
         let is_stored = |blob: &Digest| Ok(inventory.contains(blob) || blobs.size(blob)?.is_some());
         for job in &jobs {
             references.add_inputs(job, blobs, &is_stored, secrets)?;
-            let mut next = Some(0);
-            while let Some(from) = next {
-                let units = store.units(job.id, from, PAGE_MAX)?;
-                units.iter().try_for_each(|unit| references.add_unit(unit, &is_stored))?;
-                next = units.get(PAGE_MAX - 1).and_then(|last| last.id.index.checked_add(1));
-            }
+            references.add_units(store, job.id, &is_stored)?;
         }
         mark_disputes(store, &jobs, &mut references.blobs)?;
         Ok(references)
+    }
+
+    /// The blobs of one job, which may have been deleted.
+    pub(crate) fn of_job(
+        store: &dyn Store,
+        job: &Job,
+        blobs: &Blobs,
+        secrets: &Secrets,
+    ) -> Result<BTreeSet<Digest>, ReferenceError> {
+        let mut references = Self::default();
+        references.add_inputs(job, blobs, &|blob| Ok(blobs.contains(blob)), secrets)?;
+        references.add_units(store, job.id, &|_| Ok(true))?;
+        Ok(references.blobs)
+    }
+
+    fn add_units(
+        &mut self,
+        store: &dyn Store,
+        job: JobId,
+        is_stored: IsStored<'_>,
+    ) -> Result<(), ReferenceError> {
+        let mut next = Some(0);
+        while let Some(from) = next {
+            let units = store.units(job, from, PAGE_MAX)?;
+            units.iter().try_for_each(|unit| self.add_unit(unit, is_stored))?;
+            next = units.get(PAGE_MAX - 1).and_then(|last| last.id.index.checked_add(1));
+        }
+        Ok(())
     }
 
     /// Whether a blob must be retained. While a manifest is lost, any blob may be an input.

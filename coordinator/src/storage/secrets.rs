@@ -110,7 +110,9 @@ impl Secrets {
     pub(crate) fn store(&self, manifest: &Digest, secret: &JobSecret) -> io::Result<()> {
         match &*self.backend {
             Backend::Folder(root) => {
-                disk::replace(&root.join(manifest.to_string()), &secret.0)?;
+                let path = root.join(manifest.to_string());
+                disk::replace(&path, &secret.0)?;
+                fs::File::options().append(true).open(path)?.set_modified(clock::file_time())?;
                 disk::sync_folder(root)?;
             }
             Backend::Database(table) => table.put(manifest, &secret.0)?,

@@ -17,3 +17,9 @@ create table recipient (
     at   integer not null,
     primary key (unit, host)
 ) strict, without rowid;
+
+-- The intervals during which the coordinator ran, as pairs of little-endian milliseconds.
+create table uptime (
+    singleton integer primary key,
+    intervals blob not null
+) strict;

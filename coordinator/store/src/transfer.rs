@@ -25,8 +25,11 @@ const fn table(name: &'static str, keys: usize, columns: &'static str) -> Table 
 pub fn engine() -> Vec<Table> {
     let columns = "id, name, joined_at, merged_into, link, link_expires_at, recovery, \
                    first_code_by, first_code_until";
-    let added =
-        [table("blob_reader", 2, "digest, key, at"), table("recipient", 2, "unit, host, at")];
+    let added = [
+        table("blob_reader", 2, "digest, key, at"),
+        table("recipient", 2, "unit, host, at"),
+        table("uptime", 1, "singleton, intervals"),
+    ];
     with_volunteer_columns(columns).chain(added).collect()
 }
 

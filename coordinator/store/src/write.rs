@@ -40,6 +40,7 @@ impl<C: Sql> SqlStore<C> {
             RecordVote { host, unit } => self.record_vote(host, unit),
             Write::KeepEvidence { host, of: evidence } => self.put_evidence(host, &evidence),
             Write::SetBlobAccess(access, at) => self.set_blob_access(&access, at),
+            Write::SetUptime(uptime) => self.set_uptime(&uptime),
             Write::AddRecipient { unit, host, at } => self.add_recipient(unit, host, at),
             AppendAuditLog(entry) => self.put_audit_log_entry(&entry),
         }

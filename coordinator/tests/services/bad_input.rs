@@ -203,8 +203,12 @@ async fn stalled_upload_times_out() {
     // The operator needs no enrolment, which could itself exceed so short a limit.
     let grid = Grid::with(|config| config.limits.request_time = Duration::from_millis(50)).await;
     let mut operator = grid.operator().await;
-    let head =
-        v1::PutHead { confidential: false, digest: digest_bytes(Digest::of(b"")), size_bytes: 10 };
+    let head = v1::PutHead {
+        offset: None,
+        confidential: false,
+        digest: digest_bytes(Digest::of(b"")),
+        size_bytes: 10,
+    };
     let first = v1::PutChunk { head: Some(head), data: Vec::new().into() };
     let chunks = tokio_stream::StreamExt::chain(tokio_stream::once(first), tokio_stream::pending());
     let refused = operator.blobs.put(chunks).await.unwrap_err();
@@ -216,8 +220,12 @@ async fn calls_above_concurrency_limit_are_refused() {
     let grid = Grid::with(|config| config.limits.requests_max = 1).await;
     let mut worker = grid.host().await;
     let mut other = Client::new(&grid, fresh_identity()).await;
-    let head =
-        v1::PutHead { confidential: false, digest: digest_bytes(Digest::of(b"")), size_bytes: 10 };
+    let head = v1::PutHead {
+        offset: None,
+        confidential: false,
+        digest: digest_bytes(Digest::of(b"")),
+        size_bytes: 10,
+    };
     let first = v1::PutChunk { head: Some(head), data: Vec::new().into() };
     let chunks = tokio_stream::StreamExt::chain(tokio_stream::once(first), tokio_stream::pending());
     let stalled_upload = worker.client.blobs.put(chunks);

@@ -186,6 +186,7 @@ impl Client {
 
     pub(crate) async fn put_as(&mut self, digest: Digest, bytes: &[u8]) -> Result<Digest, Status> {
         let head = v1::PutHead {
+            offset: None,
             confidential: self.is_confidential,
             digest: digest_bytes(digest),
             size_bytes: bytes.len() as u64,
@@ -259,7 +260,7 @@ impl Client {
     }
 
     pub(crate) async fn outputs(&mut self, job: u64) -> Vec<v1::UnitOutputs> {
-        let request = v1::OutputsRequest { job, from: 0 };
+        let request = v1::OutputsRequest { job, from: 0, include_withdrawn: false };
         let mut units = self.jobs.outputs(request).await.unwrap().into_inner();
         let mut all = Vec::new();
         while let Some(unit) = units.message().await.unwrap() {

@@ -106,7 +106,7 @@ fn execute(dir: &Path, sql: &str) {
 
 #[tokio::test]
 async fn rows_need_credit_and_totals_include_anonymous_volunteers() {
-    let (grid, mut hosts) = project().await;
+    let (grid, mut hosts) = Box::pin(project()).await;
     set_profile(&Visitor::signed_in(&grid, &hosts[0].client).await, "", "Owls").await;
     publish(&grid, &hosts[2], "Larks").await;
     assert_eq!(column(&grid, "team", "userid").await, [0], "Owls has no named member");
@@ -134,7 +134,7 @@ async fn rows_need_credit_and_totals_include_anonymous_volunteers() {
 
 #[tokio::test]
 async fn erasure_is_exported_in_boinc_format_and_survives_a_restore() {
-    let (grid, mut hosts) = project().await;
+    let (grid, mut hosts) = Box::pin(project()).await;
     publish(&grid, &hosts[0], "").await;
     let mut expected = Vec::new();
     for (name, field) in [("user", "cpid"), ("host", "host_cpid")] {
@@ -162,7 +162,7 @@ async fn erasure_is_exported_in_boinc_format_and_survives_a_restore() {
 
 #[tokio::test]
 async fn removed_names_and_unlisted_hosts_are_deleted_until_they_return() {
-    let (grid, hosts) = project().await;
+    let (grid, hosts) = Box::pin(project()).await;
     let operator = Visitor::signed_in(&grid, &grid.operator().await).await;
     publish(&grid, &hosts[1], "").await;
     let (present, deleted) = (json!([[1, 2], []]), json!([[2], [1]]));
@@ -184,7 +184,7 @@ async fn removed_names_and_unlisted_hosts_are_deleted_until_they_return() {
 
 #[tokio::test]
 async fn anonymous_volunteer_can_list_a_host() {
-    let (grid, hosts) = project().await;
+    let (grid, hosts) = Box::pin(project()).await;
     let volunteer = Visitor::signed_in(&grid, &hosts[0].client).await;
     set_listed(&volunteer, &hosts[0], true).await;
     set_profile(&volunteer, "", "Owls").await;
@@ -194,7 +194,7 @@ async fn anonymous_volunteer_can_list_a_host() {
 
 #[tokio::test]
 async fn merged_account_is_deleted_and_its_host_stays() {
-    let (grid, mut hosts) = project().await;
+    let (grid, mut hosts) = Box::pin(project()).await;
     let into = publish(&grid, &hosts[1], "").await;
     set_profile(&into, "", "").await;
     merge(&publish(&grid, &hosts[0], "").await, &into).await;
@@ -210,7 +210,7 @@ async fn merged_account_is_deleted_and_its_host_stays() {
 /// Putting the earlier `site.db` back leaves what a crash before the site's write would.
 #[tokio::test]
 async fn erasure_that_only_the_engine_committed_is_exported() {
-    let (grid, mut hosts) = project().await;
+    let (grid, mut hosts) = Box::pin(project()).await;
     publish(&grid, &hosts[0], "").await;
     publish(&grid, &hosts[1], "").await;
     let saved = tempfile::tempdir().unwrap();
@@ -230,7 +230,7 @@ async fn erasure_that_only_the_engine_committed_is_exported() {
 
 #[tokio::test]
 async fn erasures_and_merges_of_earlier_releases_are_exported_for_60_days() {
-    let (mut grid, mut hosts) = project().await;
+    let (mut grid, mut hosts) = Box::pin(project()).await;
     let into = publish(&grid, &hosts[1], "").await;
     merge(&publish(&grid, &hosts[2], "").await, &into).await;
     publish(&grid, &hosts[0], "").await;

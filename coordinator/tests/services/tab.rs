@@ -77,7 +77,7 @@ impl Tab {
 
     pub(crate) async fn put(&mut self, bytes: &[u8]) -> Result<(), Status> {
         let (digest, size_bytes) = (digest_bytes(Digest::of(bytes)), bytes.len() as u64);
-        let head = Some(v1::PutHead { confidential: false, digest, size_bytes });
+        let head = Some(v1::PutHead { offset: None, confidential: false, digest, size_bytes });
         for (number, data) in bytes.chunks(PART_BYTES_MAX).enumerate() {
             let (offset, data) = ((number * PART_BYTES_MAX) as u64, Bytes::copy_from_slice(data));
             self.call(Request::Put(v1::BlobPart { head: head.clone(), offset, data })).await?;

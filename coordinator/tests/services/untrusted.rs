@@ -73,6 +73,8 @@ async fn new_tabs_share_the_daily_budgets() {
             let (stored, refusal) = flood(&mut tab, from).await;
             assert_eq!((stored, refusal.code()), (expected, Code::ResourceExhausted));
             assert!(refusal.message().contains(key), "{refusal}");
+            let state = scientist.job(job).await;
+            assert!(state.waits_for.contains(key) && state.left_ms.is_none(), "{state:?}");
         }
         assert_eq!(scientist.job(job).await.warnings.len(), usize::from(key == "uploads.total"));
         let mut worker = grid.host().await;

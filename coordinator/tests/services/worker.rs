@@ -162,7 +162,7 @@ impl Worker {
     }
 
     pub(crate) async fn want(&mut self, leases: u32) {
-        self.send(Out::Want(v1::Want { leases, outlook: None, slots: None })).await;
+        self.send(Out::Want(v1::Want { leases, ..Default::default() })).await;
     }
 
     /// Waits for the next batch of leases.

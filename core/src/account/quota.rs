@@ -67,6 +67,21 @@ pub enum Reached {
         /// The bytes that the job would add.
         needed: u64,
     },
+    /// A workflow has more stages than jobs may be open.
+    #[error(
+        "each stage counts as a job, so this workflow needs {stages} open jobs, but {name} may \
+         have {max} and has {open}; ask the operator for a higher quota"
+    )]
+    Stages {
+        /// The scientist.
+        name: String,
+        /// The number of new stages.
+        stages: u64,
+        /// The number of open jobs.
+        open: u64,
+        /// The limit.
+        max: u32,
+    },
 }
 
 #[cfg(test)]

@@ -91,6 +91,7 @@ pub fn describe(command: &Command) -> (String, Option<Key>) {
         | Command::ChangeAccount(_)
         | Command::CompleteMerge(_)
         | Command::SetBlobAccess(_)
+        | Command::SetUptime(_)
         | Command::Administer(_) => "ran a non-administrative command".to_owned(),
     };
     (description, None)

@@ -13,6 +13,7 @@ use crate::base::group::SetGroup;
 use crate::base::id::{HostId, JobId, ReplicaId, UnitId};
 use crate::base::key::Key;
 use crate::base::time::{Span, Timestamp};
+use crate::base::uptime::Uptime;
 use crate::host::availability::AvailabilityForecast;
 use crate::internal::AdminRole;
 use crate::job::machine_limit::MachineLimit;
@@ -112,6 +113,8 @@ pub enum Command {
     SetGroup(SetGroup),
     /// Changes who may read blobs.
     SetBlobAccess(BlobAccess),
+    /// Stores the time that the coordinator has seen pass.
+    SetUptime(Uptime),
 }
 
 /// A change of a job's [`Expiry`](crate::job::Expiry).

@@ -41,6 +41,8 @@ pub struct SubmitOptions {
     pub temporary: Vec<String>,
     /// Whether a later stage of its workflow reads it.
     pub is_read: bool,
+    /// See [`ReuseState::adopted_seed`].
+    pub adopted_seed: Option<u64>,
 }
 
 /// Which earlier work a submission may use.
@@ -126,10 +128,14 @@ impl Submit {
                 && !restrictions.is_confidential
                 && suits_browsers(manifest),
             restrictions,
+            withdrawals: Default::default(),
             expiry: Expiry::default(),
             reusing: None,
             reused: 0,
-            reuse: ReuseState::new(manifest, &self.submitter),
+            reuse: ReuseState {
+                adopted_seed: options.adopted_seed,
+                ..ReuseState::new(manifest, &self.submitter)
+            },
             optional_outputs: options.optional.clone(),
             workflow,
         }

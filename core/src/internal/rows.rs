@@ -95,6 +95,11 @@ impl WorkUnit {
 }
 
 impl Job {
+    /// One sentence for each reason for which its results were withdrawn.
+    pub fn withdrawal_warnings(&self) -> impl Iterator<Item = String> + use<> {
+        self.withdrawals.warnings(self.id, self.is_ended())
+    }
+
     /// The number of started units that `order` has not reached yet: self-assigned units, and units
     /// that went to a host that had their file.
     pub fn started_ahead(&self) -> u32 {

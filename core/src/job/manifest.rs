@@ -108,11 +108,12 @@ impl Manifest {
     /// # Errors
     /// If they do not fit the rest of the manifest, or exceed a limit.
     pub fn with_dependencies(self, list: Vec<Dependency>) -> Result<Self, ManifestError> {
-        let dependencies = match self.draft.app.profile >= profile::PIPELINE {
+        let mut dependencies = match self.draft.app.profile >= profile::PIPELINE {
             true => Dependencies::named(&self.draft.axes, list)?,
             false => Dependencies::new(self.lengths().collect(), list)?,
         };
         if !dependencies.is_empty() {
+            dependencies.has_natural_order = self.draft.app.profile >= profile::NATURAL_ORDER;
             dependency::against_draft(&dependencies, &self.draft)?;
         }
         Ok(Self { dependencies, ..self })
@@ -229,6 +230,16 @@ impl Manifest {
     #[must_use]
     pub fn unit_seed(&self, digest: &Digest, index: u32) -> [u8; 32] {
         self.explicit_seed(index).unwrap_or_else(|| unit_seed(digest, index))
+    }
+
+    /// The manifest with which results are indexed and looked up under an
+    /// [adopted seed](crate::job::result_index::ReuseState::adopted_seed). No unit runs with it.
+    pub(crate) fn with_adopted_seed(mut self, seed: Option<u64>) -> Self {
+        if let Some(seed) = seed.filter(|_| self.seed.is_none()) {
+            self.draft.app.profile = self.draft.app.profile.max(profile::SEEDED);
+            self.seed = Some(seed::Seed::new(seed, &self.draft.axes));
+        }
+        self
     }
 
     /// Drops the inputs that all units share.

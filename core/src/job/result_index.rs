@@ -27,6 +27,11 @@ pub struct ReuseState {
     pub from: Option<JobId>,
     /// Whether results are being looked up for all its units, which pauses the job.
     pub is_copying: bool,
+    /// Set by `--reuse` in a stage without a seed. The results of the named workflow's stage are
+    /// indexed under this seed, so that this job finds them, and no other.
+    pub adopted_seed: Option<u64>,
+    /// Whether a release before 0.4.0 has indexed it, and may have left the seed out of a key.
+    pub is_outdated: bool,
 }
 
 /// A unit that had a verified result for a key when it was indexed.

@@ -70,7 +70,15 @@ impl Retention {
     /// Plans the retention actions. `jobs` must contain every job that is not deleted.
     #[must_use]
     pub fn plan(&self, jobs: &[Job], grace: Span, now: Timestamp) -> Vec<(JobId, Action)> {
-        let jobs = &with_summaries(jobs);
+        self.plan_summaries(&with_summaries(jobs), grace, now)
+    }
+
+    pub(crate) fn plan_summaries(
+        &self,
+        jobs: &[Job],
+        grace: Span,
+        now: Timestamp,
+    ) -> Vec<(JobId, Action)> {
         let surplus_at = |at| -> BTreeSet<JobId> {
             self.surplus(jobs.iter().map(Held::from).collect(), at).into_iter().collect()
         };
@@ -120,7 +128,7 @@ impl Retention {
 }
 
 /// Gives each header the state of its workflow, and the bytes of the stages that are only its own.
-fn with_summaries(jobs: &[Job]) -> Vec<Job> {
+pub(crate) fn with_summaries(jobs: &[Job]) -> Vec<Job> {
     let mut rows: BTreeMap<JobId, Job> = jobs.iter().map(|job| (job.id, job.clone())).collect();
     for header in jobs.iter().filter(|job| job.is_header()) {
         let (mut stages, mut stored_bytes) = (Vec::new(), 0_u64);

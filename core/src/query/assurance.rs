@@ -45,6 +45,7 @@ impl Assurance {
 
     fn from_quorum(quorum: u8) -> Self {
         let claim = match quorum {
+            0 => "some results come only from hosts that were caught later".to_owned(),
             1 => "each unit has a single, unchecked result".to_owned(),
             n => format!(
                 "{n} different volunteers agreed on the result of each done unit, so a wrong \

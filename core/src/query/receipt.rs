@@ -65,6 +65,7 @@ impl fmt::Display for Receipt {
         }
         match (self.reached, self.quorum) {
             (Some(reached), _) => write!(f, "; {reached}")?,
+            (None, 0) => f.write_str("; some come only from hosts that were caught later")?,
             (None, 1) => f.write_str("; each has a single, unchecked result")?,
             (None, n) => write!(f, "; each confirmed by {n} different volunteers")?,
         }

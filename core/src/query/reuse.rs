@@ -108,6 +108,7 @@ impl Finder {
         };
         let is_current = |unit: &WorkUnit| {
             unit.inputs() == entry.inputs
+                && !unit.is_irreproducible()
                 && unit.canonical().is_some_and(Replica::has_intact_outputs)
                 && unit.reused_from.is_none_or(|origin| origin.job != id.job)
                 && (has_seed || unit.ignores_seed(job))
@@ -144,15 +145,10 @@ impl Finder {
         if !is_verified || !job.suits_browsers && copy.hosts().any(|host| self.hosts[&host].1) {
             return Err(Miss::Assurance);
         }
-        let raised = copy.raised_limits();
-        let memory_bytes = job.reuse.memory_bytes;
-        let is_same_memory =
-            [Some(source.reuse.memory_bytes), raised.memory_bytes].contains(&Some(memory_bytes));
-        let outputs = copy.canonical().into_iter().flat_map(Replica::outputs);
-        let bytes = outputs.fold(0_u64, |sum, output| sum.saturating_add(output.bytes));
-        if !is_same_memory && !copy.had_enough_memory() || bytes > job.policy.output_bytes_max {
+        if !fits_limits(&copy, source, job) {
             return Err(Miss::Limit);
         }
+        let (raised, memory_bytes) = (copy.raised_limits(), job.reuse.memory_bytes);
         let is_temporary = job.workflow.temporary_outputs(Some(links), copy.id.index);
         if !copy.discarded().iter().all(|name| is_temporary(name)) {
             return Err(Miss::Discarded);
@@ -164,6 +160,18 @@ impl Finder {
         copy.raised = (!raised.is_empty()).then(|| Box::new(raised));
         Ok(copy)
     }
+}
+
+/// Whether a result of the job `source` is the same under the limits of `job`. A limit that `retry`
+/// has raised for the unit still applies.
+fn fits_limits(unit: &WorkUnit, source: &Job, job: &Job) -> bool {
+    let raised = unit.raised_limits().memory_bytes;
+    let memory = |job: &Job| job.reuse.memory_bytes.max(raised.unwrap_or(0));
+    let output_max = job.policy.output_bytes_max;
+    let outputs = unit.canonical().into_iter().flat_map(Replica::outputs);
+    (memory(source) == memory(job) || unit.fits_memory(memory(job)))
+        && (source.policy.output_bytes_max <= output_max || unit.fits_files(output_max))
+        && outputs.fold(0_u64, |sum, output| sum.saturating_add(output.bytes)) <= output_max
 }
 
 /// Computes the index's entries for one job, as commands for the engine.
@@ -184,6 +192,13 @@ impl Indexer {
             job.reuse = ReuseState::new(&manifest, &job.submitter);
         }
         Self { job, manifest, next: Some(0), entries: Vec::new() }
+    }
+
+    /// Indexes the results of a job without a seed under an
+    /// [adopted](ReuseState::adopted_seed) one.
+    #[must_use]
+    pub fn with_adopted_seed(self, seed: Option<u64>) -> Self {
+        Self { manifest: self.manifest.with_adopted_seed(seed), ..self }
     }
 
     /// Whether all commands have been returned.

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Disputes;
 use crate::base::id::{HostId, JobId, VolunteerId};
+use crate::host::Host;
 use crate::internal::AchievedBound;
 use crate::job::{Counts, Tally};
 use crate::trust::Confidence;
@@ -68,6 +69,12 @@ impl Survey {
 
     /// Adds a stored unit. Units must be added in index order.
     pub fn add(&mut self, unit: &WorkUnit) {
+        self.add_with_hosts(unit, &BTreeMap::new());
+    }
+
+    /// Like [`add`](Self::add), given the current rows of the unit's hosts. Merged accounts then
+    /// count as one volunteer, and hosts that were caught since as none.
+    pub fn add_with_hosts(&mut self, unit: &WorkUnit, hosts: &BTreeMap<HostId, Host>) {
         self.counts.waiting = self.counts.waiting.saturating_sub(1);
         *match &unit.state {
             UnitState::Blocked | UnitState::Released => &mut self.counts.waiting,
@@ -94,7 +101,12 @@ impl Survey {
         if let Some(canonical) = unit.canonical() {
             let is_valid = |replica: &&Replica| replica.verdict() == Some(Verdict::Valid);
             // A volunteer's withdrawn result and its replacement count once.
-            let volunteers = unit.attempts().filter(is_valid).map(|replica| replica.volunteer);
+            let owner = |replica: &Replica| match hosts.get(&replica.host) {
+                Some(host) if host.epoch() != replica.epoch() => None,
+                Some(host) if host.has_merged_owner() => Some(host.owner()),
+                Some(_) | None => Some(replica.volunteer),
+            };
+            let volunteers = unit.attempts().filter(is_valid).filter_map(owner);
             let agreeing = volunteers.collect::<BTreeSet<_>>().len();
             *self.agreeing.entry(saturating_u16(agreeing)).or_default() += 1;
             if let Some(origin) = unit.reused_from {
@@ -123,6 +135,13 @@ impl Survey {
         let verdicts = self.verdicts_mut().entry(replica.host).or_insert(empty);
         let counter = if is_valid { &mut verdicts.valid } else { &mut verdicts.invalid };
         *counter = counter.saturating_add(1);
+    }
+
+    /// The number of different volunteers that agree on every result, up to the job's `quorum`.
+    #[must_use]
+    pub fn achieved_quorum(&self, quorum: u8) -> u8 {
+        let least = self.agreeing.keys().next().and_then(|least| u8::try_from(*least).ok());
+        least.map_or(quorum, |least| least.min(quorum))
     }
 
     /// The error bound that the audits achieved for the requested confidence.

@@ -60,7 +60,8 @@ impl Versions {
             let is_stage = stages.iter().any(|it| it.manifest.draft().name == job.name);
             // Only a job with a seed has results that are known to be reusable.
             let may_have_seed = job.requirement.profile >= profile::SEEDED;
-            job.reuse.scope.is_none() && job.counts.done > 0 && is_stage && may_have_seed
+            let is_old = job.reuse.scope.is_none() || job.reuse.is_outdated;
+            is_old && job.counts.done > 0 && is_stage && may_have_seed
         });
         let running = running(store, submitter)?.into_iter().filter(is_other).collect();
         Ok(Self { stages: existing, same, running, previous, unscoped: recent })

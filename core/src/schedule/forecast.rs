@@ -137,6 +137,22 @@ pub enum Wait {
         /// The number of independent volunteers in it that can run the job.
         joined: usize,
     },
+    /// The coordinator has refused a result for lack of disk space.
+    #[error(
+        "waiting for disk space: the coordinator has no room for a result of {}; delete a job, or \
+         ask the grid's operator to free space",
+        Size(*.0)
+    )]
+    DiskFull(u64),
+    /// An upload budget of untrusted hosts is used up, with this message.
+    #[error("waiting for an upload quota: {0}")]
+    UploadQuota(String),
+    /// The hosts that could continue the job may not transfer files.
+    #[error(
+        "waiting for {} whose owner limits data transfers, by a daily amount or a rule",
+        counted(*.0, "host")
+    )]
+    DataLimit(usize),
 }
 
 fn small_group(group: &HostGroup, hosts: usize, needed: usize, joined: usize) -> String {
@@ -200,6 +216,9 @@ impl Wait {
             | Self::Away { .. }
             | Self::HostErrors { .. }
             | Self::Units { .. }
+            | Self::DiskFull(_)
+            | Self::UploadQuota(_)
+            | Self::DataLimit(_)
             | Self::Stored { .. } => false,
         }
     }

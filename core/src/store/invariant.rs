@@ -127,6 +127,7 @@ fn is_unchanged(old: &Job, new: &Job, withdrawn: u32) -> bool {
                 policy,
                 expiry,
                 reuse: new.reuse,
+                withdrawals: new.withdrawals,
                 optional_outputs: new.optional_outputs.clone(),
                 workflow: new.workflow.clone(),
                 ..old.clone()

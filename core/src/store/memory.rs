@@ -133,7 +133,7 @@ impl MemoryStore {
                 self.votes.insert((host, unit));
             }
             // The engine never reads these, so only the coordinator's stores keep them.
-            Write::SetBlobAccess(..) | Write::AddRecipient { .. } => {}
+            Write::SetBlobAccess(..) | Write::SetUptime(_) | Write::AddRecipient { .. } => {}
             AppendAuditLog(entry) => {
                 self.audit_log.insert(entry.number, entry);
             }

@@ -130,10 +130,14 @@ pub struct Usage {
     /// Completed steps, at most [`STEPS_MAX`](crate::base::limits::STEPS_MAX); 0 for a command.
     /// Only a [dispute](crate::unit::dispute) verifies this number.
     pub steps: u64,
-    /// Whether the program drew no random bytes and read no clock. False if that is unknown.
+    /// Whether the program drew no random bytes, and read neither the clock nor a file's times.
+    /// False if that is unknown.
     pub ignored_seed: bool,
     /// Whether the memory limit refused no allocation. False if that is unknown.
     pub had_enough_memory: bool,
+    /// The peak total size of the program's files. `None` if the run resumed a checkpoint, or the
+    /// worker is older than 0.4.0. `ignored_seed` may then overlook file times.
+    pub file_bytes_peak: Option<u64>,
 }
 
 /// The resumable state of a replica of a step program, as a blob.

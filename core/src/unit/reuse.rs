@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 
 use crate::base::id::UnitId;
+use crate::job::manifest::profile::has_working_folder;
 use crate::job::{Job, JobState};
-use crate::unit::replica::{Replica, ReplicaState, Verdict};
+use crate::unit::replica::{Replica, ReplicaState, Usage, Verdict};
 use crate::unit::{UnitState, WorkUnit, transition};
 
 impl WorkUnit {
@@ -13,17 +14,31 @@ impl WorkUnit {
         self.voters().filter(|replica| replica.verdict() == Some(Verdict::Valid))
     }
 
-    /// Whether its result holds for another memory limit. One vote suffices, since a host that
-    /// resumed a checkpoint cannot tell.
-    pub(crate) fn had_enough_memory(&self) -> bool {
-        self.valid_votes().filter_map(Replica::usage).any(|usage| usage.had_enough_memory)
+    fn usages(&self) -> impl Iterator<Item = Usage> {
+        self.valid_votes().filter_map(Replica::usage)
+    }
+
+    /// Whether its result holds for another memory limit. One vote suffices for the refusals, since
+    /// a host that resumed a checkpoint cannot tell.
+    pub(crate) fn fits_memory(&self, limit_bytes: u64) -> bool {
+        self.usages().any(|usage| usage.had_enough_memory)
+            && self.usages().all(|usage| usage.memory_bytes_peak <= limit_bytes)
+    }
+
+    /// Whether its files fit a lower `limits.output`. A running program may use twice that.
+    pub(crate) fn fits_files(&self, output_bytes_max: u64) -> bool {
+        let peak = self.usages().filter_map(|usage| usage.file_bytes_peak).max();
+        peak.is_some_and(|peak| peak <= output_bytes_max.saturating_mul(2))
     }
 
     /// Whether its result holds for any seed. Audits do not check that claim, and one false claim
     /// would give the same result to many units, so it counts only under a quorum.
     pub(crate) fn ignores_seed(&self, job: &Job) -> bool {
-        let mut usages = self.valid_votes().filter_map(Replica::usage);
-        job.policy.confidence.is_none() && usages.all(|usage| usage.ignored_seed)
+        let knows_file_times = !has_working_folder(job.requirement.profile)
+            || self.usages().any(|usage| usage.file_bytes_peak.is_some());
+        job.policy.confidence.is_none()
+            && knows_file_times
+            && self.usages().all(|usage| usage.ignored_seed)
     }
 
     /// Builds the done unit `id` with this unit's result, if that is still valid. `job` is this

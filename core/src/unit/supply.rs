@@ -105,6 +105,14 @@ pub(crate) fn cancelled_message(predecessor: UnitId) -> String {
     format!("it depends on job {job}, which was cancelled; `manyhands retry {job}` resumes both")
 }
 
+/// The failure message for a unit that needs a removed output which cannot be restored.
+pub(crate) fn irreproducible_message(predecessor: UnitId) -> String {
+    format!(
+        "it depends on a removed temporary output of unit {predecessor}, and computing that again \
+         gave other bytes; submit the file with --fresh"
+    )
+}
+
 /// The failure message for a unit that depends on a job which has too many failures.
 pub(crate) fn stopped_message(job: &Job) -> String {
     format!("it depends on job {}, which stopped because units failed (`stop.failures`)", job.id)
@@ -130,7 +138,7 @@ impl WorkUnit {
             return self.output(&wanted.output).into_iter().collect();
         }
         let outputs = self.result().into_iter().flat_map(Replica::outputs);
-        outputs.filter(|output| wanted.matches(&output.name)).map(Cow::Borrowed).collect()
+        wanted.select(outputs.map(Cow::Borrowed), |output| &output.name)
     }
 
     /// Whether its [`result`](Self::result) has an output that matches `pattern`.

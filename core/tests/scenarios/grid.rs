@@ -369,6 +369,15 @@ impl Grid {
         self.unit_row(unit).audit().and_then(|audit| audit.host)
     }
 
+    /// Why the job's results were withdrawn.
+    pub(crate) fn warnings(&self, job: JobId) -> String {
+        self.job_row(job).withdrawal_warnings().collect()
+    }
+
+    pub(crate) fn last_logged(&self) -> String {
+        self.store.acts(None, 1).unwrap().remove(0).what
+    }
+
     pub(crate) fn why(&self, subject: Subject) -> String {
         match self.query(&Query::Why(subject)) {
             Answer::Why(why) => why,

@@ -10,7 +10,7 @@ use manyhands_core::base::id::HostId;
 use manyhands_core::base::time::Span;
 use manyhands_core::host::volunteer::{CodeKind, LINK_LIFETIME};
 use manyhands_core::internal::{AccountAction, ChangeAccount};
-use manyhands_core::query::Subject;
+use manyhands_core::query::{Subject, Survey};
 
 use crate::scenarios::grid::{Grid, confidence_policy, quorum_of, unmetered_settings};
 use crate::scenarios::pardon::suspend;
@@ -113,6 +113,9 @@ fn merge_reopens_a_unit_that_one_person_decided_and_keeps_the_credit() {
     let code = new_code(&mut grid, ada, CodeKind::Recovery);
     assert_eq!(merge(&mut grid, alias, code), Reply::ACK);
     assert_eq!(grid.job_row(job).counts.done, 0);
+    assert!(grid.warnings(job).contains("were merged into one; until they are verified"));
+    assert!(grid.last_logged().ends_with("had confirmed: its account was merged"));
+    assert!(grid.unit_row(job.unit(0)).earlier_result().is_some());
     grid.compute(bob, "truth");
     assert_eq!(grid.assimilate(), [job.unit(0)]);
     assert_eq!([ada, alias].map(|host| grid.host_row(host).credit), earned);
@@ -130,6 +133,11 @@ fn merge_leaves_a_job_finished_if_nobody_could_replace_the_vote() {
     let code = new_code(&mut grid, ada, CodeKind::Link);
     assert_eq!(merge(&mut grid, alias, code), Reply::ACK);
     assert_eq!(grid.job_row(job).counts.done, 1);
+    assert!(grid.warnings(job).contains("no other volunteer could check those"));
+    let mut survey = Survey::new(1);
+    let hosts = [ada, alias].map(|host| (host, grid.host_row(host))).into();
+    survey.add_with_hosts(&grid.unit_row(job.unit(0)), &hosts);
+    assert_eq!(survey.achieved_quorum(2), 1);
 }
 
 #[test]

@@ -28,11 +28,17 @@ fn catching_a_liar_reopens_finished_jobs() {
     let row = grid.job_row(job);
     assert_eq!((row.state, row.ended_at, row.tally.reopened), (JobState::Open, None, 2));
     assert_eq!((row.counts.open, row.counts.done), (2, 0));
+    assert!(grid.warnings(job).contains("was caught with a wrong result; until they are"));
+    let logged = "reopened job 1, which host 1 had confirmed: it returned a wrong result";
+    assert_eq!(grid.last_logged(), logged);
+    let earlier = grid.unit_row(job.unit(0)).earlier_result().unwrap().outputs()[0].inline.clone();
+    assert_eq!(earlier.unwrap(), b"lie");
 
     compute_all(&mut grid, &[alice, bob], &success("truth"));
     assert_eq!(grid.assimilate(), [job.unit(0), job.unit(1)]);
     assert_eq!(grid.job_row(job).state, JobState::Finished);
     assert_eq!(canonical_output(&grid, job, 0), b"truth");
+    assert!(grid.warnings(job).ends_with("fetch it again, and get a new receipt"));
     let verdicts: Vec<_> =
         grid.unit_row(job.unit(0)).replicas.iter().filter_map(|r| r.verdict()).collect();
     assert_eq!(verdicts, [Verdict::Inconclusive, Verdict::Invalid, Verdict::Valid, Verdict::Valid]);

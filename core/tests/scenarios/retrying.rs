@@ -20,6 +20,7 @@ const WORK: Usage = Usage {
     steps: 0,
     ignored_seed: false,
     had_enough_memory: false,
+    file_bytes_peak: None,
 };
 
 /// The grid has only two hosts. Both recompute the failed unit, and keep their earlier credit.

@@ -165,6 +165,31 @@ fn confirmed_result_keeps_its_descendants() {
 }
 
 #[test]
+fn removed_output_that_comes_back_with_other_bytes_is_not_passed_on() {
+    let mut study = Study::new(1, 2);
+    let [first, hosts] = [(); 2].map(|()| study.hosts::<2>());
+    mark_temporary(&mut study);
+    study.run(&first, no_tampering);
+    discard(&mut study);
+    let result = |study: &Study| study.grid.unit_row(START.unit(0)).canonical().unwrap().class();
+    let before = result(&study);
+    let reader = dependency_on("run", vec![AxisMatch::At { position: 1, length: 2 }], false);
+    let reply = study.grid.send(submit("new", Vec::new(), vec![reader], quorum_of(2)));
+    let Reply::Submitted { job, .. } = reply else { panic!("{reply:?}") };
+    study.run(&hosts, lie_about(START.unit(0)));
+    assert_correct(&study);
+    assert_eq!(result(&study), before);
+    assert!(study.grid.warnings(START).contains("computed again with other bytes"));
+    assert!(why(&study, job.unit(0)).contains("--fresh"), "{}", why(&study, job.unit(0)));
+    assert!(hosts.iter().all(|host| study.grid.host_row(*host).counters.invalid == 0));
+
+    let honest = study.hosts::<2>();
+    study.catch(hosts[0], honest);
+    study.run(&honest, no_tampering);
+    assert!(study.grid.job_row(job).is_complete(), "the other bytes were a lie");
+}
+
+#[test]
 fn failure_names_its_origin_in_all_descendants_and_a_retry_revives_them() {
     let mut study = Study::new(2, 3);
     let hosts = study.hosts::<2>();
@@ -403,7 +428,8 @@ fn any_sequence_of_lies_suspensions_cancels_and_restarts_gives_the_honest_result
             [START, RUN, SUM].iter().for_each(|job| _ = study.grid.retry(*job));
             study.run(&[&honest[..], &spare].concat(), no_tampering);
         }
-        assert_eq!(study.result(SUM.unit(0)), Some(study.expected()), "seed {seed}");
+        let reason = why(&study, SUM.unit(0));
+        assert_eq!(study.result(SUM.unit(0)), Some(study.expected()), "seed {seed}: {reason}");
         assert_correct(&study);
     }
 }

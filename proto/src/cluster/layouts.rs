@@ -27,7 +27,7 @@ use manyhands_core::host::lease::Replay;
 use manyhands_core::host::volunteer::CodeKind;
 use manyhands_core::internal::{
     AccountAction, AccountError, BlobAccess, ChangeAccount, HostChoice, ReaderChange,
-    RestrictionError, RestrictionKeys, SetGroup,
+    RestrictionError, RestrictionKeys, SetGroup, Uptime,
 };
 use manyhands_core::job::ReuseCursor;
 use manyhands_core::job::raised_limits::RaisedLimits;
@@ -105,16 +105,17 @@ macro_rules! layouts {
 }
 
 layouts! {
-    newtypes { Digest HostId JobId Key Signature Span Timestamp VolunteerId }
+    newtypes { Digest HostId JobId Key Signature Span Timestamp Uptime VolunteerId }
     structs {
         Enrol { key, nickname, block, capabilities, token, copied_from }
         Admit { key, name, token }
         Submit { manifest, digest, submitter, signature, stored_bytes, options }
-        SubmitOptions { reuse, sources, optional, temporary, is_read }
+        SubmitOptions { reuse, sources, optional, temporary, is_read, adopted_seed }
         Expand { job, revision, expansion }
         IndexResults { job, entries, complete }
         IndexEntry { key, unit, inputs }
-        ReuseState { scope, has_seed, memory_bytes, results, indexed, from, is_copying }
+        ReuseState { scope, has_seed, memory_bytes, results, indexed, from, is_copying,
+            adopted_seed, is_outdated }
         Request { host, count, block, outlook }
         Claim { host, block, job, units }
         Renew { host, renewals }
@@ -158,7 +159,8 @@ layouts! {
         RestrictionKeys { hosts, confidential }
         Presence { host, slots, gives_back }
         Proof { signature, path }
-        Usage { cpu_ms, wall_ms, memory_bytes_peak, work, steps, ignored_seed, had_enough_memory }
+        Usage { cpu_ms, wall_ms, memory_bytes_peak, work, steps, ignored_seed, had_enough_memory,
+            file_bytes_peak }
         CheckpointRef { digest, step, bytes, state_hash }
         Output { name, digest, bytes, inline }
     }
@@ -169,7 +171,7 @@ layouts! {
             Report(a), Expire, Assimilate(a), Cancel(a), Retry(a), Delete(a), MarkExpiry(a, b),
             Repair(a), Pardon(a), Forget(a), Allot(a), Appoint(a), Revoke(a), Pause(a), Roster,
             Administer(a), IndexResults(a), Expand(a), SetCode(a), Merge(a), ChangeAccount(a),
-            CompleteMerge(a), Approve(a), SetGroup(a), SetBlobAccess(a),
+            CompleteMerge(a), Approve(a), SetGroup(a), SetBlobAccess(a), SetUptime(a),
         }
         AccountAction { SetCode { kind, code, invite }, Merge(a), Remove(a), Undo(a), }
         ReaderChange { Add(a), DropBefore(a), }
@@ -232,7 +234,10 @@ layouts! {
         Role { Host { volunteer }, Scientist, }
         Change { Share(a), JobsMax(a), UnitsMax(a), StoredBytesMax(a), }
         // The quota that was reached.
-        Reached { Jobs { name, open, max }, Stored { name, held, max, needed }, }
+        Reached {
+            Jobs { name, open, max }, Stored { name, held, max, needed },
+            Stages { name, stages, open, max },
+        }
         Rank { Look, Operate, Own, }
         AddressBlock { V4(a), V6(a), }
         PathError { Length { bytes }, Unsafe { path }, }
@@ -246,7 +251,7 @@ layouts! {
             Volunteers { needed, joined }, SharedNetwork { volunteers, parties },
             HostErrors { failing, host, message }, Newcomer { joined }, Units { begun, max },
             Stored { held, max }, Away { able, resting, away }, Copying,
-            Group { group, hosts, needed, joined },
+            Group { group, hosts, needed, joined }, DiskFull(a), UploadQuota(a), DataLimit(a),
         }
         OutputError { Name(a), Inline { bytes }, Digest, }
         FromLeader { Reply(a), Failed, Effects(a), Came(a), Went(a), Paused(a), Revoked, }

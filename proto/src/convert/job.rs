@@ -164,7 +164,7 @@ impl TryFrom<v1::BrokenEngine> for BrokenEngine {
 pub fn canonical(unit: UnitId, outputs: Vec<Output>) -> v1::UnitOutputs {
     let digest = digest_bytes(&replica::answer(&outputs));
     let outputs = outputs.into_iter().map(Into::into).collect();
-    let canonical = unit_outputs::Canonical { outputs, answer: digest, temporary: Vec::new() };
+    let canonical = unit_outputs::Canonical { outputs, answer: digest, ..Default::default() };
     v1::UnitOutputs { unit: unit.index, end: Some(unit_outputs::End::Canonical(canonical)) }
 }
 

@@ -11,6 +11,7 @@ use manyhands_core::base::limits::VOUCHERS_MAX;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::host::Host;
 use manyhands_core::internal::AchievedBound;
+use manyhands_core::job::policy::Policy;
 use manyhands_core::job::{Job, JobState};
 use manyhands_core::query::{Assurance, HostVerdicts, Survey};
 use manyhands_core::trust::Confidence;
@@ -265,8 +266,9 @@ impl Receipt {
     ) -> Self {
         let confidence = job.policy.confidence;
         let outcome = confidence.map(|confidence| survey.reached(confidence));
-        let Assurance { quorum, claim, assumptions } =
-            Assurance::new(&job.policy, outcome.as_ref());
+        let policy = Policy { quorum: survey.achieved_quorum(job.policy.quorum), ..job.policy };
+        let Assurance { quorum, claim, assumptions } = Assurance::new(&policy, outcome.as_ref());
+        let quorum = survey.achieved_quorum(quorum);
         let audits = outcome.as_ref().map(AuditFacts::from);
         let confirming =
             || hosts.iter().filter(|(host, votes)| !host.is_suspended() && votes.valid > 0);

@@ -23,6 +23,7 @@ from .caches import Caches
 from .environment import Environment
 from .failures import describe
 from .files import Files, Notice
+from .identity import Identity
 from .imports import ImportHooks
 from .limits import WITHOUT_THREADS, Limits
 from .printed import Printed
@@ -46,8 +47,7 @@ class Guest:
         self.stdout, self.stderr = Printed(), Printed()
         sys.stdout, sys.stderr = self.stdout.stream, self.stderr.stream
         self.failure: Optional[Outcome] = None
-        self.pid = 1
-        setattr(os, "getpid", lambda: self.pid)
+        self.identity = Identity()
         vars(os).setdefault("getuid", lambda: USER_ID)  # packages import it to find their folders
         with open(f"{self.root}/in/program", "rb") as file:
             self.header: Dict[str, Any] = pickle.load(file)
@@ -108,7 +108,7 @@ class Guest:
     def initialize(self) -> List[Notice]:
         """Runs the initializer, as a new worker of a pool would. Returns notices about it."""
         function, arguments = self.initializer
-        self.pid = new_pid()
+        self.identity.renew()
         for name, generator in generators.module_level():
             if name not in self.seeded:
                 generators.reseed(generator, os.urandom(32))
@@ -180,7 +180,7 @@ class Guest:
     def call(self, packet: Packet) -> Outcome:
         """The outcome of one call."""
         self.baseline.enter()
-        self.pid = new_pid()
+        self.identity.renew()
         for generator in self.generators:
             generator.prepare(packet[0])
         outcome: Outcome = {"loading": True}
@@ -239,11 +239,6 @@ class Guest:
         packet: Packet = (0, False, [pickle.dumps(divmod), pickle.dumps(((1, 0.5), {}))], [])
         for _ in range(WARM_UP_CALLS if self.failure is None and self.initializer is None else 0):
             encode(self.run([pickle.loads(pickle.dumps(packet))]))
-
-
-def new_pid() -> int:
-    """A fake process id for one call. Ids are often used as seeds, so calls must not share one."""
-    return 2 + int.from_bytes(os.urandom(4), "little") % 2**22
 
 
 GUESTS: List[Guest] = []

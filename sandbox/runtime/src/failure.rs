@@ -5,9 +5,14 @@
 
 use std::fmt;
 
+use manyhands_core::base::limits::OUTPUTS_MAX;
 use manyhands_core::base::size::Size;
 use manyhands_prepare::backtrace::Frame;
 use thiserror::Error;
+
+/// The limits on files and directories, in sandbox profile 2 and in later profiles.
+pub(crate) const PROFILE_2_FILES_MAX: u32 = 4_096;
+pub(crate) const FILES_MAX: u32 = 200_000;
 
 /// A failure caused by the program. It is equal on every machine, so a quorum can agree on it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -44,6 +49,9 @@ impl fmt::Display for AppError {
             "" => write!(f, "{}", self.kind),
             message => write!(f, "{}; standard error: {message}", self.kind),
         }?;
+        if let AppErrorKind::Limit(limit) = self.kind {
+            limit.explain(f)?;
+        }
         self.memory_limit_bytes.map_or(Ok(()), |limit| {
             write!(f, "; an allocation was refused at the memory limit of {}", Size(limit))
         })
@@ -159,6 +167,21 @@ pub enum Limit {
 }
 
 impl Limit {
+    /// Says how large the limit is, or which key sets it. Unlike the name, this is not in the vote.
+    fn explain(self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::OutputBytes => f.write_str("; `limits.output` sets that limit"),
+            Self::FileBytes => f.write_str("; its files may take twice `limits.output` at a time"),
+            Self::Files => write!(
+                f,
+                "; a unit may keep {} outputs, and have {FILES_MAX} files at a time \
+                 ({PROFILE_2_FILES_MAX} in profile 2)",
+                OUTPUTS_MAX - 1
+            ),
+            Self::Memory | Self::CpuTime | Self::Calls => Ok(()),
+        }
+    }
+
     /// All variants.
     pub const ALL: [Self; 6] =
         [Self::Memory, Self::OutputBytes, Self::FileBytes, Self::Files, Self::CpuTime, Self::Calls];

@@ -10,14 +10,11 @@ use manyhands_core::job::manifest::{Draft, Manifest, UnitSpec, unit_seed};
 
 #[doc(hidden)]
 pub use self::environment as furniture;
+use crate::failure::{FILES_MAX, PROFILE_2_FILES_MAX};
 use crate::{GuestEnvironment, Limits, Output};
 
 /// Every guest's `argv[0]`.
 pub const PROGRAM_NAME: &str = "program";
-
-/// The limits on files and directories, in sandbox profile 2 and in later profiles.
-const PROFILE_2_FILES_MAX: u32 = 4_096;
-const FILES_MAX: u32 = 200_000;
 
 /// The arguments of a unit, starting with the program name.
 #[must_use]

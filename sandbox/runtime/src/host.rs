@@ -66,6 +66,9 @@ pub(crate) struct HostState {
     pub(crate) discarded_files: Vec<String>,
     /// Whether the memory limit refused an allocation. Not in checkpoints.
     pub(crate) hit_memory_limit: bool,
+    /// Whether the guest learnt a time without advancing the clock: from a file, or by waiting
+    /// until a given time. Not in checkpoints.
+    pub(crate) has_seen_time: bool,
     /// `None` unless the run collects diagnostics. Not in checkpoints.
     pub(crate) diagnostics: Option<Diagnostics>,
 }
@@ -90,6 +93,7 @@ impl HostState {
             output_patterns,
             discarded_files: Vec::new(),
             hit_memory_limit: false,
+            has_seen_time: false,
             diagnostics: None,
             descriptors: Descriptors::new(),
             clock_start_ns: clock_ns,
@@ -111,9 +115,10 @@ impl HostState {
         self.clock_ns
     }
 
-    /// Whether the guest has drawn no random bytes and read no clock, even before a checkpoint.
+    /// Whether the guest has observed nothing that derives from the seed. From before a checkpoint,
+    /// only random bytes and readings of the clock count.
     pub(crate) fn has_ignored_seed(&self) -> bool {
-        self.random.is_unused() && self.clock_ns == self.clock_start_ns
+        self.random.is_unused() && self.clock_ns == self.clock_start_ns && !self.has_seen_time
     }
 
     /// Appends to standard output, which counts toward the output limit.

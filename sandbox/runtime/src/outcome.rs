@@ -103,16 +103,18 @@ pub struct Usage {
     pub wall_ms: u64,
     /// The peak size of linear memory, in bytes.
     pub memory_bytes_peak: u64,
-    /// The peak total size of the guest's files and standard output. 0 in a report from a slot.
+    /// The peak total size of the guest's files and standard output, since a resume.
     pub file_bytes_peak: u64,
     /// The number of completed steps, including those before a resume.
     pub steps: u64,
     /// The work count since the start of the unit. It is deterministic, and is compared between
     /// replicas. 0 if the guest never ran, or was killed.
     pub work: u64,
-    /// Whether the guest drew no random bytes and read no clock. File timestamps do not count.
+    /// Whether the guest drew no random bytes, and read neither the clock nor a file's times.
     pub ignored_seed: bool,
-    /// Whether the memory limit refused no allocation. False after a resume, as checkpoints do not
-    /// record that.
+    /// Whether the memory limit refused no allocation. False after a resume or a warm-up, as
+    /// checkpoints and warm images do not record that.
     pub had_enough_memory: bool,
+    /// Whether the run continued a checkpoint, which does not record that file times were read.
+    pub is_resumed: bool,
 }

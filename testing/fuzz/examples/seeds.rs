@@ -251,7 +251,7 @@ fn jobs() -> Result<(), Failure> {
     seed("jobs", "allot", &allot)?;
     let outputs = vec![artefact("stdout")];
     let canonical =
-        v1::unit_outputs::Canonical { outputs, answer: vec![1; 32].into(), temporary: Vec::new() };
+        v1::unit_outputs::Canonical { outputs, answer: vec![1; 32].into(), ..Default::default() };
     seed("jobs", "outputs", &canonical)?;
     let row = v1::LedgerRow {
         seq: 1,

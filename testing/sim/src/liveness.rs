@@ -47,6 +47,7 @@ pub enum Violation {
 /// If the run violates the property.
 pub fn check(seed: u64) -> Result<(), Violation> {
     pipeline::check_liveness(seed)?;
+    pipeline::check_clock_jumps(seed)?;
     let scenario = Scenario::parse(&scenario(seed))?;
     let mut world = World::new(&scenario, seed)?;
     world.run_to_end()?;

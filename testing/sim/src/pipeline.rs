@@ -4,6 +4,7 @@
 //! Unlike in the rest of the simulator, hosts compute each result from the inputs that the engine
 //! lists. The reference is a fresh run of the same study on an undisturbed grid.
 
+mod clocks;
 mod driver;
 mod error;
 mod grid;
@@ -11,6 +12,8 @@ mod program;
 mod study;
 
 use manyhands_core::base::id::JobId;
+use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::job::retention::Retention;
 
 pub use self::error::PipelineError;
 use self::grid::{Faults, Grid};
@@ -84,6 +87,35 @@ pub fn check_edits(seed: u64) -> Result<Coverage, PipelineError> {
     Ok(Coverage { reused, ..Coverage::default() })
 }
 
+/// Runs a random study until retention deletes it, while the coordinator's clock jumps both ways.
+/// A wrong clock may delay the deletion, but never bring it forward.
+pub(crate) fn check_clock_jumps(seed: u64) -> Result<(), PipelineError> {
+    let (span, grace) = (Span::hours(4), Span::hours(1));
+    let mut rng = SimRng::new(seed);
+    let (study, faults) = (Study::random(&mut rng), Faults::of_clock(&mut rng));
+    let mut grid = Grid::starting_at(Timestamp(1 << 40), rng.stream(1))?;
+    let workflow = grid.submit(&study)?;
+    let (mut kept, mut overdue, corrected_at) = (Span::ZERO, Span::ZERO, rng.below(12 * 60));
+    for minute in 0..MINUTES_MAX {
+        let has_ended = grid.summary(workflow)?.is_ended();
+        if minute == corrected_at {
+            grid.driver.clocks.correct();
+        }
+        grid.tick(if minute < corrected_at { faults } else { Faults::default() })?;
+        kept = if has_ended { kept.plus(Span::minutes(1)) } else { Span::ZERO };
+        if kept > span && minute > corrected_at {
+            overdue = overdue.plus(Span::minutes(1));
+        }
+        if grid.driver.sweep(Retention { span: Some(span), bytes_max: None }, grace)? {
+            if kept < span || overdue > span.plus(grace) {
+                return Err(PipelineError::Kept(kept));
+            }
+            return compare_with_fresh_run(&grid, workflow, &study);
+        }
+    }
+    Err(PipelineError::Stalled(grid.describe(workflow)?))
+}
+
 fn run_to_end(grid: &mut Grid, workflow: JobId) -> Result<(), PipelineError> {
     for _ in 0..MINUTES_MAX {
         grid.tick(Faults::default())?;
@@ -141,6 +173,13 @@ mod tests {
     fn outvoted_host_is_cleared_after_a_retraction() {
         for seed in [113, 861] {
             check_liveness(seed).unwrap_or_else(|it| panic!("seed {seed}: {it}"));
+        }
+    }
+
+    #[test]
+    fn clock_jumps_neither_stall_a_workflow_nor_shorten_its_retention() {
+        for seed in 0..campaign_size(40, 1_000) {
+            check_clock_jumps(seed).unwrap_or_else(|it| panic!("seed {seed}: {it}"));
         }
     }
 }

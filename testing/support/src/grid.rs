@@ -293,6 +293,20 @@ impl Grid {
         self.path("dice.toml")
     }
 
+    /// A job file whose `units` print this many MiB of random bytes each.
+    pub fn large_results(&self, units: u32, mib: u32) -> PathBuf {
+        let module = include_str!("large.wat").replace("MIB", &mib.to_string());
+        fs::write(self.path("large.wasm"), wat::parse_str(module).expect("a program"))
+            .expect("the program is written");
+        let text = format!(
+            "name = 'large {mib}'\nmodule = 'large.wasm'\nmemory = '2 MiB'\nquorum.size = 1\n\
+             limits.output = '{mib} MiB'\n\
+             axis = [{{ name = 'n', range = {{ start = 1, end = {units} }} }}]"
+        );
+        fs::write(self.path("large.toml"), text).expect("the job file is written");
+        self.path("large.toml")
+    }
+
     /// The coordinator's file for a blob with these bytes.
     pub fn blob(&self, bytes: &[u8]) -> PathBuf {
         let name = blake3::hash(bytes).to_hex();
@@ -437,4 +451,10 @@ pub fn write_files(dir: &Path, files: &BTreeMap<String, Vec<u8>>) {
         let file = manyhands_os::disk::private(options.create(true).write(true)).open(path);
         file.and_then(|mut file| file.write_all(bytes)).expect("the file is written");
     }
+}
+
+/// Makes a blob's file so old that a sweep removes it, unless something references it.
+pub fn expire_grace(blob: &Path) {
+    let file = fs::File::options().write(true).open(blob);
+    file.and_then(|file| file.set_modified(UNIX_EPOCH)).expect("the time is set");
 }

@@ -24,10 +24,14 @@ long long manyhands_clock_ns(void) {
     return __wasi_clock_time_get(__WASI_CLOCKID_MONOTONIC, 1, &now) == 0 ? now : 0;
 }
 
-/* All sandbox clocks return the calendar time, so CPU time is measured from the first call. */
+/* All sandbox clocks return the calendar time, so CPU time is measured from the first call. It
+ * starts at a fraction of a millisecond that differs between units, as after a real start-up. */
 long long manyhands_cpu_time_ns(void) {
     static long long start;
     static bool is_started;
-    if (!is_started) is_started = true, start = manyhands_clock_ns() - manyhands_idle_ns;
+    if (!is_started) {
+        long long now = manyhands_clock_ns();
+        is_started = true, start = now - now % (SECOND / 1000) - manyhands_idle_ns;
+    }
     return manyhands_clock_ns() - manyhands_idle_ns - start;
 }

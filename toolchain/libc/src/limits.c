@@ -41,11 +41,6 @@ OURS int sysinfo(struct sysinfo *into) {
     return 0;
 }
 
-OURS int gethostname(char *into, size_t size) {
-    static const char name[] = "localhost";
-    memcpy(into, name, size < sizeof name ? size : sizeof name);
-    return size < sizeof name ? refuse(ENAMETOOLONG) : 0;
-}
 OURS int sethostname(const char *name, size_t length) { return refuse(EPERM); }
 
 OURS long sysconf(int name) {

@@ -29,11 +29,12 @@ int manyhands_first_pending(signal_bits set) {
 
 siginfo_t manyhands_take_signal(int number) {
     signals.pending[number].count--;
-    return (siginfo_t){.si_signo = number,
-                       .si_code = signals.pending[number].code,
-                       .si_pid = getpid(),
-                       .si_uid = USER_ID};
+    int code = signals.pending[number].code;
+    return (siginfo_t){.si_signo = number, .si_code = code, .si_uid = USER_ID};
 }
+
+/* Defined only if the program can ask for its process id. Others must not import random bytes. */
+int manyhands_process_id(void) OURS;
 
 void manyhands_deliver_pending(void) {
     for (int number; (number = manyhands_first_pending(~signals.blocked)) != 0;) {
@@ -49,6 +50,7 @@ void manyhands_deliver_pending(void) {
         if (!(action.sa_flags & SA_NODEFER)) signals.blocked |= BIT(number);
         signals.handled++;
         if (action.sa_flags & SA_SIGINFO) {
+            information.si_pid = manyhands_process_id != NULL ? manyhands_process_id() : 1;
             action.sa_sigaction(number, &information, NULL);
         } else {
             action.sa_handler(number);

@@ -19,18 +19,31 @@ pub(super) struct Connection {
     pub(super) inline_bytes_max: u64,
     /// Whether the stream's queue was full at the last attempt to send.
     is_blocked: bool,
+    /// Whether the owner's limit or rule forbids transfers.
+    pub(super) is_data_limited: bool,
+    /// The last lease request, as it was sent.
+    want: v1::Want,
 }
 
 impl Connection {
     pub(super) fn new() -> Self {
         let inline_bytes_max = INLINE_BYTES_MAX as u64;
-        Self { attached: None, refusal: None, outage: None, inline_bytes_max, is_blocked: false }
+        Self {
+            attached: None,
+            refusal: None,
+            outage: None,
+            inline_bytes_max,
+            is_blocked: false,
+            is_data_limited: false,
+            want: v1::Want::default(),
+        }
     }
 
     pub(super) fn attach(&mut self, attached: Attached) {
         tracing::info!(host = attached.welcome.host, "connected to the coordinator");
         let inline_bytes_max = attached.welcome.inline_bytes_max.min(INLINE_BYTES_MAX as u64);
-        *self = Self { attached: Some(attached), inline_bytes_max, ..Self::new() };
+        let Self { is_data_limited, .. } = *self;
+        *self = Self { attached: Some(attached), inline_bytes_max, is_data_limited, ..Self::new() };
     }
 
     pub(super) fn detach(&mut self, reason: &SessionError) {
@@ -46,10 +59,22 @@ impl Connection {
             && let Some(message) = next()
         {
             let mut message = Message::from(message);
-            if let Message::Reports(reports) = &mut message {
-                statement::sign(identity, reports);
+            match &mut message {
+                Message::Reports(reports) => statement::sign(identity, reports),
+                Message::Want(want) => {
+                    want.is_data_limited = self.is_data_limited;
+                    self.want = *want;
+                }
+                _ => {}
             }
             permit.send(v1::WorkerMessage { message: Some(message) });
+        }
+        // Under the limit, and until its next request, the worker wants no leases.
+        if self.want.is_data_limited != self.is_data_limited
+            && let Ok(permit) = outgoing.try_reserve()
+        {
+            self.want = v1::Want { leases: 0, is_data_limited: self.is_data_limited, ..self.want };
+            permit.send(v1::WorkerMessage { message: Some(Message::Want(self.want)) });
         }
         self.is_blocked = outgoing.capacity() == 0 && !outgoing.is_closed();
     }

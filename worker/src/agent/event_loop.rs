@@ -129,7 +129,10 @@ impl Agent {
     async fn perform(&mut self) -> Result<(), WorkerError> {
         for index in self.indices() {
             let conditions = self.conditions(index);
-            self.projects[index.0].protocol.set_conditions(conditions);
+            let project = &mut self.projects[index.0];
+            project.connection.is_data_limited =
+                self.machine.governor.decision.no_network.is_some();
+            project.protocol.set_conditions(conditions);
             self.projects[index.0].perform(&mut self.machine).await?;
         }
         Ok(())

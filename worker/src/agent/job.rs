@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use manyhands_core::base::digest::Digest;
-use manyhands_core::job::manifest::profile::PIPELINE;
+use manyhands_core::job::manifest::profile::{NATURAL_ORDER, PIPELINE};
 use manyhands_core::job::manifest::{Artefact, Input, Manifest, Source};
 use manyhands_core::job::requirement::{Misfit, Requirement};
 use manyhands_core::worker::protocol::JobDescription;
@@ -62,7 +62,7 @@ pub(super) async fn load(
 /// Repeats the coordinator's check of the job's requirements, since the coordinator is untrusted.
 fn check_fit(manifest: &Manifest, offered_bytes: u64) -> Result<(), Misfit> {
     let Requirement { memory_bytes_max: needed_bytes, profile, .. } = manifest.requirement();
-    if !PROFILES.contains(&profile) && profile != PIPELINE {
+    if !PROFILES.contains(&profile) && !(PIPELINE..=NATURAL_ORDER).contains(&profile) {
         return Err(Misfit::Profile { needed: profile });
     }
     if needed_bytes > offered_bytes {

@@ -62,6 +62,7 @@ pub(super) async fn report(
         steps: run.usage.steps,
         ignored_seed: run.usage.ignored_seed,
         had_enough_memory: run.usage.had_enough_memory,
+        file_bytes_peak: (!run.usage.is_resumed).then_some(run.usage.file_bytes_peak),
     };
     let mut store = OutputStore { options, cache, blobs: Vec::new() };
     let outcome = match run.outcome {

@@ -207,7 +207,7 @@ impl Blobs for Script {
         &self,
         request: Request<v1::MissingRequest>,
     ) -> Result<Response<v1::MissingReply>, Status> {
-        Ok(Response::new(v1::MissingReply { digests: request.into_inner().digests }))
+        Ok(Response::new(v1::MissingReply { digests: request.into_inner().digests, received: 0 }))
     }
 
     async fn put(

@@ -1,14 +1,16 @@
 //! Uploads blobs to the coordinator: large outputs and checkpoints.
 
+use std::io::SeekFrom;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use manyhands_net::link::Channel;
+use manyhands_proto::internal::RESUMABLE_BYTES_MIN;
 use manyhands_proto::v1;
 use manyhands_proto::v1::blobs_client::BlobsClient;
 use tokio::fs;
-use tokio::io::AsyncReadExt;
+use tokio::io::{AsyncReadExt, AsyncSeekExt};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
@@ -39,7 +41,7 @@ pub(crate) enum UploadError {
     Interrupted,
 }
 
-/// Uploads a blob, unless the coordinator already has it.
+/// Uploads a blob, unless the coordinator already has it. An interrupted upload continues.
 pub(crate) async fn upload(channel: &Channel, pin: &Pin) -> Result<(), UploadError> {
     let path = pin.path();
     let file = fs::File::open(&path).await.map_err(|source| io_error(&path, source))?;
@@ -55,9 +57,12 @@ async fn put(channel: &Channel, pin: &Pin, mut file: fs::File) -> Result<(), Sta
     let mut blobs = BlobsClient::new(channel.clone());
     let digest = Bytes::copy_from_slice(pin.digest().as_bytes());
     let request = v1::MissingRequest { digests: vec![digest.clone()] };
-    if blobs.missing(request).await?.into_inner().digests.is_empty() {
+    let v1::MissingReply { digests, received } = blobs.missing(request).await?.into_inner();
+    if digests.is_empty() {
         return Ok(());
     }
+    let offset = (pin.bytes >= RESUMABLE_BYTES_MIN).then(|| received.min(pin.bytes));
+    file.seek(SeekFrom::Start(offset.unwrap_or(0))).await?;
 
     let (chunks, receiver) = mpsc::channel(CHUNKS_AHEAD);
     let shared = Arc::clone(&pin.shared);
@@ -66,6 +71,7 @@ async fn put(channel: &Channel, pin: &Pin, mut file: fs::File) -> Result<(), Sta
             digest,
             size_bytes: pin.bytes,
             confidential: pin.name.is_confidential,
+            offset,
         });
         loop {
             let mut data = vec![0; CHUNK_BYTES_MAX];

@@ -216,6 +216,8 @@ pub(super) fn from_report(report: RunReport) -> SlotReplyFrame {
         work: report.usage.work,
         ignored_seed: report.usage.ignored_seed,
         had_enough_memory: report.usage.had_enough_memory,
+        is_resumed: report.usage.is_resumed,
+        file_bytes_peak: report.usage.file_bytes_peak,
         state_hash: state_hash.unwrap_or_default(),
         log: report.log.into_bytes().into(),
     }))
@@ -271,7 +273,7 @@ pub(super) fn to_report(ended: v1::Ended) -> Result<RunReport, WireError> {
         false => Some(digest(&ended.state_hash)?),
     };
     let usage = Usage {
-        file_bytes_peak: 0,
+        file_bytes_peak: ended.file_bytes_peak,
         cpu_ms: ended.cpu_ms,
         wall_ms: ended.wall_ms,
         memory_bytes_peak: ended.memory_bytes_peak,
@@ -279,6 +281,7 @@ pub(super) fn to_report(ended: v1::Ended) -> Result<RunReport, WireError> {
         work: ended.work,
         ignored_seed: ended.ignored_seed,
         had_enough_memory: ended.had_enough_memory,
+        is_resumed: ended.is_resumed,
     };
     let log = String::from_utf8_lossy(&ended.log).into_owned();
     Ok(RunReport { outcome, usage, state_hash, log, left: Vec::new() })

@@ -273,7 +273,7 @@ impl Blobs for Service {
         let mut digests = request.into_inner().digests;
         let blobs = self.blobs.lock().unwrap();
         digests.retain(|digest| !blobs.contains_key(digest));
-        Ok(Response::new(v1::MissingReply { digests }))
+        Ok(Response::new(v1::MissingReply { digests, received: 0 }))
     }
 
     async fn put(

@@ -27,7 +27,7 @@ pub(super) struct Findings {
 
 #[derive(Debug, Serialize)]
 struct Finding {
-    /// `stub`, `sanitizer`, `memory`, `heap`, `file` or `time`.
+    /// `stub`, `sanitizer`, `memory`, `heap`, `file`, `time` or `replicates`.
     kind: &'static str,
     text: String,
     /// The first unit that had it.
@@ -76,6 +76,11 @@ impl Findings {
     /// Adds the warning that the results of `unit` depend on the heap.
     pub(super) fn add_heap(&mut self, unit: u32, warning: Option<String>) {
         self.findings.extend(warning.map(|text| Finding { kind: HEAP, text, unit }));
+    }
+
+    /// Adds the warning that a replicate of `unit` has the same outputs.
+    pub(super) fn add_replicates(&mut self, unit: u32, warning: Option<String>) {
+        self.findings.extend(warning.map(|text| Finding { kind: "replicates", text, unit }));
     }
 
     pub(super) fn len(&self) -> usize {

@@ -6,6 +6,9 @@ use manyhands_worker::sandbox::{AppErrorKind, Outcome, RunReport, Trap};
 use super::format::sanitise;
 use super::scratch::is_folder_name;
 
+/// The number of files that a hint names.
+const FILES_SHOWN: usize = 5;
+
 fn trap(run: &RunReport) -> Option<Trap> {
     let Outcome::AppError(error) = &run.outcome else { return None };
     let AppErrorKind::Trap(trap) = error.kind else { return None };
@@ -29,11 +32,12 @@ pub(super) fn trap_hint(run: &RunReport) -> Option<&'static str> {
 
 /// A hint if a program failed without a `log`, but wrote `files`.
 pub(super) fn files_hint(log: &str, files: &[String]) -> Option<String> {
+    let more = if files.len() > FILES_SHOWN { " and more" } else { "" };
     (log.is_empty() && !files.is_empty()).then(|| {
         format!(
-            "the program wrote `{}`, but a failed unit returns no files. If the cause is there, \
-             have the program write it to `/dev/stderr`",
-            sanitise(&files.join("`, `"))
+            "the program wrote `{}`{more}, but a failed unit returns no files. If the cause is \
+             there, have the program write it to `/dev/stderr`",
+            sanitise(&files[..files.len().min(FILES_SHOWN)].join("`, `"))
         )
     })
 }

@@ -281,7 +281,7 @@ impl LocalWorkflow {
             None => self.download(source, index, wanted).await?,
         };
         let files = outputs.iter().flatten().map(|(name, content)| (output_name(name), content));
-        let files = files.filter(|(name, _)| wanted.matches(name));
+        let files = wanted.select(files, |(name, _)| name).into_iter();
         let files: Inputs =
             files.map(|(name, content)| (wanted.path(name), content.clone())).collect();
         let dependency = wanted.dependency;
@@ -337,8 +337,11 @@ impl LocalWorkflow {
                 .hint(format!("`manyhands why unit {job}/{index}` shows the reason"))
         };
         let session = self.session.as_ref().ok_or_else(missing)?;
-        let mut units =
-            session.jobs().outputs(v1::OutputsRequest { job, from: index }).await?.into_inner();
+        let mut units = session
+            .jobs()
+            .outputs(v1::OutputsRequest { job, from: index, include_withdrawn: false })
+            .await?
+            .into_inner();
         let Some(End::Canonical(canonical)) =
             units.message().await?.filter(|it| it.unit == index).and_then(|it| it.end)
         else {

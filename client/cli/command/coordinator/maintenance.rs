@@ -7,6 +7,7 @@ use clap::{Args, Subcommand};
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::plain;
 use manyhands_coordinator::backup::{BackupError, Target, backup_grid, restore_to};
+use manyhands_coordinator::internal::backup_changes_format;
 use manyhands_coordinator::scrub::scrub_grid;
 use manyhands_proto::v1;
 
@@ -20,6 +21,14 @@ use crate::operator::GridArgs;
 
 /// How often `pause --wait` checks the number of leases.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
+
+const OLDER_DATABASE: &str = "warning: the database has the format of an earlier release, which \
+    cannot restore this backup; to be able to go back, also run `pg_dump` before the upgrade";
+
+const AFTER_RESTORE: &str = "access rights are as they were at the time of the backup: repeat any \
+    later revocation, or change of a role or group, before the grid gets new jobs\n\
+    the numbers of later jobs will be used again: tell scientists to check `job = N` in their \
+    job files";
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Action {
@@ -115,7 +124,11 @@ impl Action {
         let mut show = |progress| meter.show(progress);
         let (copied, verb, folder) = match self {
             Self::Backup(Backup { to, storage }) => {
-                (backup_grid(&storage.config()?, &to, &mut show), "backed up", to)
+                let config = storage.config()?;
+                if backup_changes_format(&config) {
+                    context.terminal.note(OLDER_DATABASE);
+                }
+                (backup_grid(&config, &to, &mut show), "backed up", to)
             }
             Self::Restore(Restore { from, data, database, blobs, take_over }) => {
                 let target =
@@ -165,10 +178,7 @@ impl Action {
         };
         context.terminal.line(&format!("{verb} to {}: {copied}", folder.display()))?;
         if is_restore {
-            context.terminal.line(
-                "access rights are as they were at the time of the backup: repeat any later \
-                 revocation, or change of a role or group, before the grid gets new jobs",
-            )?;
+            context.terminal.line(AFTER_RESTORE)?;
         }
         report_problems(context, &problems, "everything else was copied, and the copy can be used")
     }

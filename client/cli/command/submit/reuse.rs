@@ -18,7 +18,10 @@ const COUNT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The stages of the newest earlier version.
 #[derive(Default)]
-pub(super) struct Previous(Vec<(v1::Job, Manifest)>);
+pub(super) struct Previous {
+    id: Option<u64>,
+    stages: Vec<(v1::Job, Manifest)>,
+}
 
 impl Previous {
     /// They are used only for hints, so errors are ignored.
@@ -31,16 +34,16 @@ impl Previous {
                 stages.extend(fetch::manifest(session, stage).await.map(|it| (stage.clone(), it)));
             }
         }
-        Self(stages)
+        Self { id: job, stages }
     }
 
     /// Whether other members can read it.
     pub(super) fn is_open(&self) -> bool {
-        self.0.iter().any(|(job, _)| !job.confidential)
+        self.stages.iter().any(|(job, _)| !job.confidential)
     }
 
     fn stage(&self, manifest: &Manifest) -> Option<&(v1::Job, Manifest)> {
-        self.0.iter().find(|(job, _)| job.name == manifest.draft().name)
+        self.stages.iter().find(|(job, _)| job.name == manifest.draft().name)
     }
 
     /// Recommends a seed, if results of the stage's previous version are lost for lack of one.
@@ -53,11 +56,14 @@ impl Previous {
         let id = job.id;
         let mut hint = format!(
             "hint: job {id} has results that cannot be reused, because they may depend on random \
-             numbers or the clock; with `seed = 1` in the job file, later versions reuse those too"
+             numbers, the clock or file times; with `seed = 1` in the job file, later versions \
+             reuse those too"
         );
-        if file.is_plain_job() && reuse::check(old, manifest).is_ok() {
-            hint += &format!(", and `--reuse {id}` takes them as they are");
-        }
+        let source = match file.is_plain_job() {
+            true => reuse::check(old, manifest).is_ok().then_some(id),
+            false => self.id.filter(|_| old.seed().is_none()),
+        };
+        hint.extend(source.map(|id| format!(", and `--reuse {id}` takes them as they are")));
         manifest.seed().is_none().then_some(hint)
     }
 

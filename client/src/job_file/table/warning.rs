@@ -3,12 +3,15 @@
 //! A program that gets `kg` or a sum as its parameter may waste hours. Such rows are valid, though,
 //! so they stay in the job and the user gets a warning.
 
+use std::collections::BTreeSet;
 use std::fmt::{self, Display, Formatter};
 
 use manyhands_core::job::manifest::Table;
 
+use crate::job_file::edition::UPGRADE;
+
 /// A few examples suffice: if such a row is intended, there are usually many like it.
-const SHOWN_MAX: usize = 3;
+pub(super) const SHOWN_MAX: usize = 3;
 
 const ADVICE: &str = "save the table with decimal points and without thousands separators";
 
@@ -52,6 +55,12 @@ pub(super) enum Kind {
     Summary(String),
     /// The row contains only markers for missing values.
     EmptyRow,
+    /// The row starts with `#`, in a file of the first edition.
+    CommentKept,
+    /// This is the first of so many comments.
+    CommentsSkipped(usize),
+    /// A column that stages group by, and the number of its empty cells. This row has the first.
+    EmptyGroup(String, usize),
     /// This is the header, and there is text above it.
     TitleSkipped,
     /// A number has several interpretations, and `value` was chosen.
@@ -71,6 +80,27 @@ impl Display for Warning {
             Kind::EmptyCell(column) => write!(f, "the number in column `{column}` is missing")?,
             Kind::Summary(cell) => write!(f, "`{cell}` looks like a summary of the rows above")?,
             Kind::EmptyRow => write!(f, "this row has no values")?,
+            Kind::CommentKept => {
+                return write!(
+                    f,
+                    "this row starts with `#`, but still becomes a unit; to skip such rows, \
+                     {UPGRADE}"
+                );
+            }
+            Kind::CommentsSkipped(count) => {
+                return write!(
+                    f,
+                    "skipped this line, which starts with `#` ({count} in all); to keep such a \
+                     row, put its first cell in quotes"
+                );
+            }
+            Kind::EmptyGroup(column, count) => {
+                return write!(
+                    f,
+                    "column `{column}` is empty ({count} in all), and `group_by` pools such rows; \
+                     if these were merged cells, repeat the value in each row"
+                );
+            }
             Kind::TitleSkipped => {
                 return write!(f, "using this line as the header; the title above it is skipped");
             }
@@ -123,6 +153,21 @@ pub(super) fn suspicious_rows(table: &Table, lines: &[u64]) -> Vec<Warning> {
     warnings.dedup_by_key(|warning| warning.line);
     warnings.truncate(SHOWN_MAX);
     warnings
+}
+
+/// Warns about each of the columns in `groups` that has empty cells.
+pub(super) fn empty_groups(
+    table: &Table,
+    lines: &[u64],
+    groups: &BTreeSet<String>,
+) -> Vec<Warning> {
+    let columns = table.columns().iter().filter(|column| groups.contains(&column.to_lowercase()));
+    let warn = |column: &String| {
+        let mut empty = (0..).zip(lines).filter(|(row, _)| table.cell(column, *row) == Some(""));
+        let line = *empty.next()?.1;
+        Some(Warning { line, kind: Kind::EmptyGroup(column.clone(), 1 + empty.count()) })
+    };
+    columns.filter_map(warn).collect()
 }
 
 pub(super) fn is_missing(cell: &str) -> bool {
@@ -185,6 +230,9 @@ mod tests {
                 format!("{}:{cell}", warning.line)
             }
             Kind::EmptyRow
+            | Kind::CommentKept
+            | Kind::CommentsSkipped(_)
+            | Kind::EmptyGroup(..)
             | Kind::TitleSkipped
             | Kind::Guessed { .. }
             | Kind::Unconverted { .. } => warning.line.to_string(),

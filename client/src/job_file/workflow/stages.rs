@@ -1,9 +1,11 @@
 //! Splits a job file into its stages, applies the file's defaults to them, and sorts them.
 
 use manyhands_core::base::limits::STAGES_MAX;
+use manyhands_core::job::manifest::StageError;
 use toml::Spanned;
 
 use crate::job_file::JobFileError;
+use crate::job_file::edition::Edition;
 use crate::job_file::raw::RawJob;
 use crate::job_file::restrictions;
 use crate::job_file::source::SourceText;
@@ -80,6 +82,7 @@ fn with_defaults(mut stage: RawJob, file: &RawJob) -> RawJob {
     inherit(&mut stage.hosts, &file.hosts);
     inherit(&mut stage.confidential, &file.confidential);
     inherit(&mut stage.seed, &file.seed);
+    inherit(&mut stage.streams, &file.streams);
     inherit(&mut stage.memory, &file.memory);
     inherit(&mut stage.priority, &file.priority);
     inherit(&mut stage.quorum.replicas, &file.quorum.replicas);
@@ -139,4 +142,18 @@ fn sort_by_dependency(
     }
     let mut stages: Vec<_> = stages.into_iter().map(Some).collect();
     Ok(order.into_iter().filter_map(|number| stages[number].take()).collect())
+}
+
+/// The file's edition, which a stage cannot set.
+pub(super) fn edition(source: &SourceText, file: &RawJob) -> Result<Edition, JobFileError> {
+    let refuse = |span, text| Err(source.stage_error(span, StageError::Unsupported(text)));
+    if let Some(key) = file.stage.iter().find_map(|stage| stage.get_ref().edition.as_ref()) {
+        return refuse(key.span(), "edition: applies to the whole file; move it to the top");
+    }
+    let Some(key) = &file.edition else { return Ok(Edition::First) };
+    match key.get_ref() {
+        1 => Ok(Edition::First),
+        2 => Ok(Edition::Second),
+        _ => refuse(key.span(), "edition: this version of Manyhands reads editions 1 and 2"),
+    }
 }

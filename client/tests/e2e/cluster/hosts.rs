@@ -92,7 +92,7 @@ impl Host {
         let (sender, messages) = mpsc::unbounded_channel();
         let send =
             |it| sender.send(v1::WorkerMessage { message: Some(it) }).or(Err("the stream ended"));
-        let want = || Out::Want(v1::Want { leases: BATCH, outlook: None, slots: None });
+        let want = || Out::Want(v1::Want { leases: BATCH, ..Default::default() });
         let reports = self.unacknowledged.values().flat_map(|batch| &batch.reports);
         let held = reports.filter_map(|report| report.replica).collect();
         send(Out::Hello(v1::Hello { held, ..Default::default() }))?;

@@ -54,6 +54,7 @@ fn uploads_to_a_silent_bucket_do_not_cost_the_lease() {
     let put = async |number: u32| {
         let data = number.to_le_bytes().to_vec();
         let head = Some(v1::PutHead {
+            offset: None,
             confidential: false,
             digest: digest_bytes(Digest::of(&data)),
             size_bytes: 4,

@@ -172,7 +172,11 @@ impl v1::admin_server::Admin for Admin {
         let query = Query::Invites { after, limit: page_size(limit) };
         let answer = self.0.query(query).await?;
         let Answer::Invites(rows) = answer else { return Err(unexpected_reply()) };
-        Ok(Response::new(v1::InvitesReply { invites: rows.into_iter().map(Into::into).collect() }))
+        let mut invites: Vec<v1::Invited> = rows.into_iter().map(Into::into).collect();
+        for invite in &mut invites {
+            invite.expires_at_ms = clock::engine::to_system(Timestamp(invite.expires_at_ms)).0;
+        }
+        Ok(Response::new(v1::InvitesReply { invites }))
     }
 
     async fn revoke(&self, request: Request<v1::RevokeRequest>) -> RpcResult<v1::RevokeReply> {

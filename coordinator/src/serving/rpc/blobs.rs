@@ -50,7 +50,12 @@ impl v1::blobs_server::Blobs for BlobService {
         let is_missing =
             |it: &&Digest| missing.contains(it) || readers.hides(it, access.grant.caller());
         let digests = all.iter().filter(is_missing).map(|it| Bytes::copy_from_slice(&it.0));
-        Ok(Response::new(v1::MissingReply { digests: digests.collect() }))
+        let (digests, blobs, key) = (digests.collect(), self.0.blobs.clone(), access.engine_key());
+        let received = match all[..] {
+            [only] => run_blocking(move || Ok(blobs.received(&key, &only))).await?,
+            _ => 0,
+        };
+        Ok(Response::new(v1::MissingReply { digests, received }))
     }
 
     async fn put(&self, request: Request<Streaming<v1::PutChunk>>) -> RpcResult<v1::PutReply> {
@@ -67,15 +72,22 @@ impl v1::blobs_server::Blobs for BlobService {
         let digest = convert::digest("head.digest", &head.digest).map_err(status::wire)?;
         let is_confidential = blob_access::is_confidential(&self.0, &access, head.confidential);
         let uploader = Uploader { key: access.key, from, is_tab: false, is_confidential };
-        let mut upload = Upload::begin(&self.0, uploader, digest, head.size_bytes).await?;
+        let mut upload =
+            Upload::begin(&self.0, uploader, digest, head.size_bytes, head.offset).await?;
         let mut buffer = vec![data];
-        while let Some(chunk) = next_chunk(&mut chunks, timeout).await? {
-            buffer.push(chunk.data);
+        let end = loop {
+            match next_chunk(&mut chunks, timeout).await {
+                Ok(Some(chunk)) => buffer.push(chunk.data),
+                end => break end,
+            }
             if buffer.iter().map(Bytes::len).sum::<usize>() >= WRITE_BYTES {
                 upload = upload.write(std::mem::take(&mut buffer)).await?;
             }
-        }
-        upload.write(buffer).await?.finish(&self.0).await?;
+        };
+        // What has arrived before an interruption need not be sent again.
+        upload = upload.write(buffer).await?;
+        end?;
+        upload.finish(&self.0).await?;
         Ok(Response::new(v1::PutReply {}))
     }
 

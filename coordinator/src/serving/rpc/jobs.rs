@@ -4,6 +4,7 @@ mod expand;
 mod index;
 mod outputs;
 mod plan;
+mod quota;
 mod receipt;
 mod recipients;
 mod reuse;
@@ -37,7 +38,8 @@ pub(super) use view::leases_by_job;
 use super::access::Access;
 use super::types::{RpcResult, page_size};
 use crate::auth::engine_key;
-use crate::shared::{Shared, status, unexpected_reply};
+use crate::shared::{Shared, run_blocking, status, unexpected_reply};
+use crate::storage::spare;
 
 #[derive(Debug)]
 pub(crate) struct Jobs(pub(crate) Arc<Shared>);
@@ -171,9 +173,14 @@ impl v1::jobs_server::Jobs for Jobs {
         request: Request<v1::OutputsRequest>,
     ) -> RpcResult<Self::OutputsStream> {
         let access = Access::of(&request)?;
-        let v1::OutputsRequest { job: id, from } = request.into_inner();
+        let v1::OutputsRequest { job: id, from, include_withdrawn } = request.into_inner();
         let job = workflow::last_stage(&self.0, access.job(&self.0, JobId(id)).await?).await?;
-        Ok(Response::new(Box::pin(outputs::stream(Arc::clone(&self.0), job, from))))
+        Ok(Response::new(Box::pin(outputs::stream(
+            Arc::clone(&self.0),
+            job,
+            from,
+            include_withdrawn,
+        ))))
     }
 
     async fn confirm_fetch(
@@ -209,8 +216,18 @@ impl v1::jobs_server::Jobs for Jobs {
     async fn delete(&self, request: Request<v1::DeleteRequest>) -> RpcResult<v1::DeleteReply> {
         let access = Access::of(&request)?;
         let id = access.job(&self.0, JobId(request.into_inner().job)).await?.id;
+        let (blobs, data) = (self.0.blobs.clone(), self.0.config.data_dir.clone());
+        let make_room = move || {
+            blobs.measure_space();
+            spare::release_if_full(&data);
+            Ok(())
+        };
+        run_blocking(make_room).await?;
         for job in workflow::delete(&self.0, &access, id).await? {
             tracing::info!(%job, by = %access.key, "a job was deleted");
+        }
+        if self.0.is_disk_full() {
+            self.0.sweep_requested.notify_one();
         }
         Ok(Response::new(v1::DeleteReply {}))
     }
@@ -236,7 +253,7 @@ impl v1::jobs_server::Jobs for Jobs {
                 let summary = job.is_header().then(|| job.summary(&stages));
                 view::warnings(&self.0, stages.iter().chain(&summary))
             }
-            Subject::Unit(id) => Vec::from_iter(self.0.repairs.warning(id.job, Some(id.index))),
+            Subject::Unit(id) => view::unit_warnings(&self.0, id).await?,
             Subject::Host(_) => Vec::new(),
         };
         sentence.extend(warnings.iter().map(|warning| format!("; warning: {warning}")));

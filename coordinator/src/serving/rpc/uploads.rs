@@ -13,13 +13,14 @@ use tonic::Status;
 use super::blob_access::record_upload;
 use crate::auth::engine_key;
 use crate::clock;
-use crate::shared::{Shared, UploadBudgets, run_blocking, run_transfer, status};
+use crate::shared::{Shared, UploadBudgets, UploadWait, run_blocking, run_transfer, status};
 use crate::storage::blobs::{BlobError, Incoming};
 
-/// A charge that is refunded when it is dropped.
+/// A charge that is refunded when it is dropped, except for the bytes that stay on the disk.
 struct PendingCharge {
     budgets: UploadBudgets,
     charge: Option<Charge>,
+    kept_bytes: u64,
 }
 
 impl PendingCharge {
@@ -30,7 +31,8 @@ impl PendingCharge {
 
 impl Drop for PendingCharge {
     fn drop(&mut self) {
-        self.charge.into_iter().for_each(|charge| self.budgets.lock().refund(charge));
+        let unused = self.charge.map(|charge| charge.without(self.kept_bytes));
+        unused.into_iter().for_each(|charge| self.budgets.lock().refund(charge));
     }
 }
 
@@ -43,40 +45,66 @@ pub(super) struct Uploader {
     pub(super) is_confidential: bool,
 }
 
-/// An upload in progress. It is charged only if it completes and the blob is new.
+/// An upload in progress. It is charged only for a new blob, and for bytes that it can resume from.
 pub(super) struct Upload {
     incoming: Incoming,
     digest: Digest,
     uploader: Uploader,
     pending: PendingCharge,
+    is_resumable: bool,
 }
 
 impl Upload {
+    /// With an `offset`, it continues an earlier upload, and can be continued in turn.
     pub(super) async fn begin(
         shared: &Shared,
         uploader @ Uploader { key, from, is_tab, .. }: Uploader,
         digest: Digest,
         size_bytes: u64,
+        offset: Option<u64>,
     ) -> Result<Self, Status> {
         shared.blobs.check_size(size_bytes).map_err(too_large)?;
+        let rest_bytes = size_bytes.saturating_sub(offset.unwrap_or(0));
         let charge = match is_tab || shared.config.budgets_worker(from) {
-            true => charge(shared, key, from, size_bytes).await?,
+            true => charge(shared, key, from, rest_bytes).await?,
             false => None,
         };
-        let pending = PendingCharge { budgets: shared.uploads.clone(), charge };
-        let blobs = shared.blobs.clone();
+        let pending = PendingCharge { budgets: shared.uploads.clone(), charge, kept_bytes: 0 };
+        let (blobs, key) = (shared.blobs.clone(), engine_key(key));
         let begin = move || {
             if charge.is_some() {
-                blobs.check_space_for_untrusted(size_bytes)?;
+                blobs.check_space_for_untrusted(rest_bytes)?;
             }
-            blobs.begin(digest, size_bytes)
+            match offset {
+                Some(offset) => blobs.resume(&key, digest, size_bytes, offset),
+                None => blobs.begin(digest, size_bytes),
+            }
         };
-        Ok(Self { incoming: run_blocking(begin).await?, digest, uploader, pending })
+        let incoming = run_blocking(move || Ok(begin())).await?;
+        if matches!(incoming, Err(BlobError::Reserve | BlobError::Full)) {
+            if !shared.upload_waits.is_disk_full() {
+                tracing::warn!(bytes = size_bytes, "an upload waits for disk space");
+                shared.sweep_requested.notify_one();
+            }
+            shared.upload_waits.set(key, UploadWait::Disk(size_bytes));
+        }
+        let incoming = incoming.map_err(status::blob)?;
+        shared.upload_waits.clear(&key, |wait| match wait {
+            UploadWait::Disk(bytes) => *bytes <= size_bytes,
+            UploadWait::Quota(_) => true,
+            // The upload may have started before the limit was reached.
+            UploadWait::DataLimit => false,
+        });
+        Ok(Self { incoming, digest, uploader, pending, is_resumable: offset.is_some() })
     }
 
     pub(super) async fn write(mut self, chunks: Vec<Bytes>) -> Result<Self, Status> {
         run_blocking(move || {
+            let bytes = chunks.iter().map(|chunk| chunk.len() as u64).sum::<u64>();
+            // After an error, the file is removed.
+            let kept_bytes = std::mem::take(&mut self.pending.kept_bytes);
             chunks.iter().try_for_each(|chunk| self.incoming.write(chunk))?;
+            self.pending.kept_bytes = if self.is_resumable { kept_bytes + bytes } else { 0 };
             Ok(self)
         })
         .await
@@ -84,8 +112,13 @@ impl Upload {
 
     /// Verifies and stores the blob.
     pub(super) async fn finish(self, shared: &Shared) -> Result<(), Status> {
-        let Self { incoming, digest, uploader, pending } = self;
-        incoming.verify().map_err(status::blob)?;
+        let Self { mut incoming, digest, uploader, mut pending, .. } = self;
+        let (verified, incoming) = run_blocking(move || Ok((incoming.verify(), incoming))).await?;
+        // Only an incomplete upload keeps its file.
+        if !matches!(verified, Err(BlobError::Size { .. })) {
+            pending.kept_bytes = 0;
+        }
+        verified.map_err(status::blob)?;
         record_upload(shared, engine_key(uploader.key), vec![digest], uploader.is_confidential)
             .await?;
         let blobs = shared.blobs.clone();
@@ -130,6 +163,7 @@ async fn charge(
     let charge = shared.uploads.lock().charge(uploader, leases, bytes, clock::engine::now());
     charge.map(Some).map_err(|refusal| {
         tracing::info!(host = %host.id, bytes, "refused an upload: {refusal}");
+        shared.upload_waits.set(key, UploadWait::Quota(refusal.to_string()));
         match refusal {
             OverBudget::Leases { will_refill: false } => {
                 Status::failed_precondition(refusal.to_string())

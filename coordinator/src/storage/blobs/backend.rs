@@ -53,6 +53,9 @@ pub(super) trait Backend: Debug + Send + Sync {
 
     fn sweep(&self, sweep: &Sweep<'_>) -> Result<Swept>;
 
+    /// Lets the next sweep remove the blob, unless it is referenced or used before then.
+    fn end_grace(&self, digest: &Digest) -> Result<()>;
+
     fn read_owner(&self) -> Result<Option<Vec<u8>>>;
 
     fn write_owner(&self, record: Vec<u8>) -> Result<()>;

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use std::{fs, io};
 
 use manyhands_core::base::digest::Digest;
+use manyhands_core::base::time::Timestamp;
 use manyhands_os::disk;
 use tempfile::{NamedTempFile, TempDir};
 
@@ -124,6 +125,12 @@ impl Backend for Cached {
         collect::sweep(&self.remote, sweep)
     }
 
+    fn end_grace(&self, digest: &Digest) -> Result<()> {
+        let catalogue = &self.remote.catalogue;
+        let mark = |object: &Object| catalogue.mark(&object.name, Some(Timestamp(0))).map(drop);
+        catalogue.live(&[*digest])?.iter().try_for_each(mark)
+    }
+
     fn read_owner(&self) -> Result<Option<Vec<u8>>> {
         self.remote.bucket.get_small(OWNER)
     }
@@ -158,10 +165,11 @@ impl Backend for Cached {
 }
 
 impl Cached {
-    /// Caches in `folder`, which is emptied first.
+    /// Caches in `folder`, which is emptied first, except for interrupted uploads.
     pub(super) fn new(remote: Remote, folder: &Path, policy: &BlobPolicy) -> io::Result<Self> {
-        disk::remove(folder)?;
         let (files, cache) = (Files(folder.to_owned()), Cache::new(policy.cache_bytes_max));
+        let entries = disk::entries(folder)?.into_iter();
+        entries.filter(|path| *path != files.partial()).try_for_each(|path| disk::remove(&path))?;
         fs::create_dir_all(files.incoming())?;
         Ok(Self { remote, files, cache, idle_max: policy.grace, _scratch: None })
     }

@@ -26,12 +26,13 @@ pub(super) fn sweep(remote: &Remote, sweep: &Sweep<'_>) -> Result<Swept> {
             (State::Uploading, ..) => {
                 catalogue.condemn(&object, Timestamp(cutoff.0.saturating_sub(UPLOAD_MAX.0)))?
             }
-            (State::Live, Some(since), false) => {
+            // A later time is from a clock that was wrong.
+            (State::Live, Some(since), false) if since <= clock::engine::now() => {
                 since <= cutoff && catalogue.condemn(&object, cutoff)?
             }
             (State::Live, None, true) => false,
             (State::Live, ..) => {
-                catalogue.mark(&object.name, (!is_referenced).then(clock::now))?;
+                catalogue.mark(&object.name, (!is_referenced).then(clock::engine::now))?;
                 false
             }
         };

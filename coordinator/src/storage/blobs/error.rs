@@ -71,6 +71,9 @@ pub enum BlobError {
     /// Any other I/O error.
     #[error("the coordinator cannot read or write a stored file: {}", advice::describe(.0))]
     Io(io::Error),
+    /// An upload cannot continue at that offset, or its earlier attempt has not timed out yet.
+    #[error("the upload cannot be resumed yet; try again")]
+    CannotResume,
 }
 
 impl BlobError {

@@ -5,11 +5,11 @@
 //! so that the blob can be uploaded again. A file's modification time is its last use.
 
 use std::collections::BTreeMap;
-use std::fs::{File, FileTimes, Metadata};
+use std::fs::{File, Metadata};
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError, RwLock};
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use std::{fs, io};
 
 use manyhands_core::base::digest::Digest;
@@ -79,6 +79,7 @@ impl Backend for FolderBackend {
     }
 
     fn store(&self, file: NamedTempFile, digest: Digest, _bytes: u64) -> Result<()> {
+        file.as_file().set_modified(clock::file_time())?;
         file.as_file().sync_all()?;
         let path = self.files.path(&digest);
         let _guard = self.removal_lock.read().unwrap_or_else(PoisonError::into_inner);
@@ -143,6 +144,10 @@ impl Backend for FolderBackend {
         check_owner()?;
         let mut swept = Swept::default();
         self.for_each(|digest, metadata| {
+            // A later time is from a clock that was wrong.
+            if metadata.modified()? > clock::file_time() {
+                existing(set_modified(&self.files.path(&digest), clock::file_time()))?;
+            }
             let is_removed = !is_referenced(&digest)
                 && metadata.modified()? < before
                 && self.remove(&digest, before)?;
@@ -157,6 +162,11 @@ impl Backend for FolderBackend {
             }
         }
         Ok(swept)
+    }
+
+    fn end_grace(&self, digest: &Digest) -> Result<()> {
+        let _guard = self.removal_lock.write().unwrap_or_else(PoisonError::into_inner);
+        Ok(existing(set_modified(&self.files.path(digest), UNIX_EPOCH)).map(drop)?)
     }
 
     fn read_owner(&self) -> Result<Option<Vec<u8>>> {
@@ -183,9 +193,7 @@ impl FolderBackend {
         let now = clock::file_time();
         // A recent timestamp is left unchanged, which saves a write for most uses.
         if now.duration_since(metadata.modified()?).unwrap_or_default() > self.grace / 4 {
-            // Windows needs write access for this.
-            let file = File::options().read(true).append(cfg!(windows)).open(&path)?;
-            file.set_times(FileTimes::new().set_modified(now))?;
+            set_modified(&path, now)?;
         }
         Ok(Some(metadata.len()))
     }
@@ -208,7 +216,7 @@ impl FolderBackend {
     fn for_each(&self, mut visit: impl FnMut(Digest, Metadata) -> Result<()>) -> Result<()> {
         for dir in fs::read_dir(&self.files.0)? {
             let dir = dir?.path();
-            if dir == self.files.incoming() || !dir.is_dir() {
+            if dir == self.files.incoming() || dir == self.files.partial() || !dir.is_dir() {
                 continue;
             }
             for entry in fs::read_dir(&dir)? {
@@ -224,6 +232,11 @@ impl FolderBackend {
     fn quarantine(&self) -> PathBuf {
         self.files.0.join("quarantine")
     }
+}
+
+fn set_modified(path: &Path, time: SystemTime) -> io::Result<()> {
+    // Windows needs write access for this.
+    File::options().read(true).append(cfg!(windows)).open(path)?.set_modified(time)
 }
 
 /// Verifies a file against its digest, and returns its size.

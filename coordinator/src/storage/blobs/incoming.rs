@@ -1,14 +1,18 @@
 //! Writes a new blob. It is hashed as it arrives, and is durable before it gets its final name.
 
-use std::io::Write as _;
+use std::io::{Seek as _, Write as _};
 
 use manyhands_core::base::digest::Digest;
+use manyhands_core::base::key::Key;
 use tempfile::NamedTempFile;
 
 use super::error::BlobError;
+use super::partial::PartialLock;
 use super::store::Blobs;
+use crate::clock;
 
-/// A blob that is being written. Dropping it unfinished deletes the partial file.
+/// A blob that is being written. Dropping it unfinished deletes the partial file, unless the
+/// upload can be resumed.
 #[derive(Debug)]
 pub struct Incoming {
     blobs: Blobs,
@@ -17,6 +21,8 @@ pub struct Incoming {
     digest: Digest,
     size_bytes: u64,
     received: u64,
+    /// Declared last, so that the file is closed first.
+    lock: Option<PartialLock>,
 }
 
 impl Blobs {
@@ -28,8 +34,29 @@ impl Blobs {
         self.check_size(size_bytes)?;
         self.check_writable()?;
         self.check_space(size_bytes)?;
-        let (blobs, file) = (self.clone(), NamedTempFile::new_in(self.incoming_dir())?);
-        Ok(Incoming { blobs, file, hasher: blake3::Hasher::new(), digest, size_bytes, received: 0 })
+        Ok(self.incoming(NamedTempFile::new_in(self.incoming_dir())?, digest, size_bytes))
+    }
+
+    /// Like [`Blobs::begin`], but continues this key's earlier upload at `offset`, and can be
+    /// continued in turn.
+    pub(crate) fn resume(
+        &self,
+        uploader: &Key,
+        digest: Digest,
+        size_bytes: u64,
+        offset: u64,
+    ) -> Result<Incoming, BlobError> {
+        self.check_size(size_bytes)?;
+        self.check_writable()?;
+        self.check_space(size_bytes.checked_sub(offset).ok_or(BlobError::CannotResume)?)?;
+        let (file, lock) = self.open_partial(uploader, &digest, offset)?;
+        let incoming = self.incoming(file, digest, size_bytes);
+        Ok(Incoming { received: offset, lock: Some(lock), ..incoming })
+    }
+
+    fn incoming(&self, file: NamedTempFile, digest: Digest, size_bytes: u64) -> Incoming {
+        let (blobs, hasher) = (self.clone(), blake3::Hasher::new());
+        Incoming { blobs, file, hasher, digest, size_bytes, received: 0, lock: None }
     }
 
     /// Stores a byte slice and returns its digest.
@@ -53,6 +80,10 @@ impl Incoming {
     /// # Errors
     /// When the declared size is exceeded, or the write fails.
     pub fn write(&mut self, bytes: &[u8]) -> Result<(), BlobError> {
+        self.append(bytes).inspect_err(|_| self.file.disable_cleanup(false))
+    }
+
+    fn append(&mut self, bytes: &[u8]) -> Result<(), BlobError> {
         self.received += bytes.len() as u64;
         if self.received > self.size_bytes {
             return Err(self.wrong_size());
@@ -63,6 +94,9 @@ impl Incoming {
         }
         self.hasher.update(bytes);
         self.file.write_all(bytes)?;
+        if self.lock.is_some() {
+            self.file.as_file().set_modified(clock::file_time())?;
+        }
         Ok(())
     }
 
@@ -70,21 +104,32 @@ impl Incoming {
     ///
     /// # Errors
     /// When the size or the digest is not as declared, or the write fails.
-    pub fn finish(self) -> Result<(), BlobError> {
+    pub fn finish(mut self) -> Result<(), BlobError> {
         self.verify()?;
         self.blobs.backend().store(self.file, self.digest, self.size_bytes)
     }
 
-    /// Checks that the received bytes have the declared size and digest.
-    pub(crate) fn verify(&self) -> Result<(), BlobError> {
+    /// Checks that the received bytes have the declared size and digest. Blocks.
+    pub(crate) fn verify(&mut self) -> Result<(), BlobError> {
         if self.received != self.size_bytes {
             return Err(self.wrong_size());
         }
-        let actual = Digest(self.hasher.finalize().into());
-        if actual != self.digest {
-            return Err(BlobError::Mismatch { declared: self.digest, actual });
+        let is_resumed = self.hasher.count() < self.received;
+        if is_resumed {
+            self.file.rewind()?;
+            self.hasher.reset().update_reader(self.file.as_file())?;
         }
-        Ok(())
+        let actual = Digest(self.hasher.finalize().into());
+        if actual == self.digest {
+            return Ok(());
+        }
+        self.file.disable_cleanup(false);
+        // The earlier bytes were not synced, so a power failure may have damaged them.
+        Err(if is_resumed {
+            BlobError::CannotResume
+        } else {
+            BlobError::Mismatch { declared: self.digest, actual }
+        })
     }
 
     /// The declared size.

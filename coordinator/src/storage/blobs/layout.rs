@@ -24,6 +24,11 @@ impl Files {
     pub(super) fn incoming(&self) -> PathBuf {
         self.0.join("incoming")
     }
+
+    /// The folder of the uploads that can be resumed.
+    pub(super) fn partial(&self) -> PathBuf {
+        self.0.join("partial")
+    }
 }
 
 /// A blob's path relative to the store's folder.

@@ -170,17 +170,24 @@ impl Blobs {
     /// # Errors
     /// When the file system fails. Blobs may have been removed until then.
     pub fn sweep(&self, is_referenced: impl Fn(&Digest) -> bool) -> Result<Swept> {
-        self.sweep_since(clock::file_time(), is_referenced)
+        let before = clock::file_time().checked_sub(self.inner.grace).unwrap_or(UNIX_EPOCH);
+        self.sweep_before(before, is_referenced)
     }
 
-    /// Like [`Blobs::sweep`], for references that were read after `started_at`.
-    pub(crate) fn sweep_since(
+    /// Lets the next sweep remove these blobs, unless they are referenced or used before then.
+    pub(crate) fn end_grace(&self, digests: impl IntoIterator<Item = Digest>) -> Result<()> {
+        self.check_writable()?;
+        digests.into_iter().try_for_each(|digest| self.backend().end_grace(&digest))
+    }
+
+    /// Removes each unreferenced blob and interrupted upload that was not used since `before`.
+    pub(crate) fn sweep_before(
         &self,
-        started_at: SystemTime,
+        before: SystemTime,
         is_referenced: impl Fn(&Digest) -> bool,
     ) -> Result<Swept> {
         self.check_writable()?;
-        let before = started_at.checked_sub(self.inner.grace).unwrap_or(UNIX_EPOCH);
+        self.sweep_partials(before)?;
         let check_owner = &|| self.confirm_owner();
         self.backend().sweep(&Sweep { before, is_referenced: &is_referenced, check_owner })
     }

@@ -142,7 +142,7 @@ impl Remote {
 
     fn begin(&self, folder: &str, digest: Digest, bytes: u64) -> Result<String> {
         let name = format!("{folder}/{digest}.{}", clock::fresh_token().map_err(io::Error::other)?);
-        self.catalogue.begin(&name, digest, bytes, clock::now())?;
+        self.catalogue.begin(&name, digest, bytes, clock::engine::now())?;
         Ok(name)
     }
 

@@ -44,6 +44,8 @@ pub(super) struct Inner {
     pub(super) grace: Duration,
     pub(super) access: Mutex<Access>,
     permits: Permits,
+    /// The files of resumable uploads that are being written.
+    pub(super) active_uploads: Mutex<BTreeSet<PathBuf>>,
     /// Bytes that uploads must leave free on the disk.
     pub(super) reserve: OnceLock<u64>,
     /// Whether free space was below the reserve when it was last measured.
@@ -94,6 +96,7 @@ impl Blobs {
             grace,
             access,
             permits: Permits::default(),
+            active_uploads: Mutex::default(),
             reserve: OnceLock::new(),
             is_at_reserve: AtomicBool::new(false),
             is_scan_requested: AtomicBool::new(false),

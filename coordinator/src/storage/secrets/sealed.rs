@@ -50,7 +50,11 @@ impl SealedSecrets {
         self.key.seal_in_place_append_tag(unique, aad, &mut sealed).map_err(io::Error::other)?;
         let sql = "insert into secret values (?1, ?2, ?3)
                    on conflict (manifest) do update set sealed = ?2, kept_at = ?3";
-        let row = params![manifest.0, [&nonce[..], &sealed].concat(), clock::now().0.cast_signed()];
+        let row = params![
+            manifest.0,
+            [&nonce[..], &sealed].concat(),
+            clock::engine::now().0.cast_signed()
+        ];
         lock(&self.db).execute(sql, row).map(drop).map_err(io::Error::other)
     }
 

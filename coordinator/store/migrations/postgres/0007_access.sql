@@ -15,3 +15,8 @@ create table recipient (
     at   bigint not null,
     primary key (unit, host)
 );
+
+create table uptime (
+    singleton bigint primary key,
+    intervals bytea not null
+);

@@ -4,6 +4,7 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::key::Signature;
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::internal::Withdrawals;
 use manyhands_core::job::file_axis::FileAxis;
 use manyhands_core::job::order::Order;
 use manyhands_core::job::policy::Policy;
@@ -106,6 +107,8 @@ pub(crate) struct JobBody {
     header_manifest: Option<Vec<u8>>,
     #[prost(message, optional, tag = "33")]
     restrictions: Option<RestrictionsBody>,
+    #[prost(uint32, tag = "34")]
+    withdrawals: u32,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -209,6 +212,7 @@ impl From<&Job> for JobBody {
             header_manifest: job.is_header().then(|| job.manifest.0.to_vec()),
             suits_browsers: job.suits_browsers,
             restrictions: RestrictionsBody::of(&job.restrictions),
+            withdrawals: job.withdrawals.0,
             fetched_end: job.expiry.fetched_end.map(|at| at.0),
             announced_for: job.expiry.announced_for.map(|at| at.0),
             workflow: (job.workflow != WorkflowState::default()).then(|| (&job.workflow).into()),
@@ -291,6 +295,7 @@ pub(crate) fn job(columns: Columns) -> Result<Job, StoreError> {
         held_at: body.held_at.map(Timestamp),
         suits_browsers: body.suits_browsers,
         restrictions: body.restrictions.unwrap_or_default().decode()?,
+        withdrawals: Withdrawals(body.withdrawals),
         reusing: body
             .reuse_source
             .map(|source| ReuseCursor { source: JobId(source), next: body.reuse_next }),

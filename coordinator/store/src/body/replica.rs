@@ -125,6 +125,8 @@ struct UsageBody {
     ignored_seed: bool,
     #[prost(bool, tag = "7")]
     had_enough_memory: bool,
+    #[prost(uint64, optional, tag = "8")]
+    file_bytes_peak: Option<u64>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -305,14 +307,9 @@ impl From<&Usage> for UsageBody {
             steps,
             ignored_seed,
             had_enough_memory,
+            file_bytes_peak,
         } = *usage;
-        Self { cpu_ms, wall_ms, memory_bytes_peak, work, steps, ignored_seed, had_enough_memory }
-    }
-}
-
-impl From<UsageBody> for Usage {
-    fn from(body: UsageBody) -> Self {
-        let UsageBody {
+        Self {
             cpu_ms,
             wall_ms,
             memory_bytes_peak,
@@ -320,8 +317,23 @@ impl From<UsageBody> for Usage {
             steps,
             ignored_seed,
             had_enough_memory,
-        } = body;
-        Self { cpu_ms, wall_ms, memory_bytes_peak, work, steps, ignored_seed, had_enough_memory }
+            file_bytes_peak,
+        }
+    }
+}
+
+impl From<UsageBody> for Usage {
+    fn from(body: UsageBody) -> Self {
+        Self {
+            cpu_ms: body.cpu_ms,
+            wall_ms: body.wall_ms,
+            memory_bytes_peak: body.memory_bytes_peak,
+            work: body.work,
+            steps: body.steps,
+            ignored_seed: body.ignored_seed,
+            had_enough_memory: body.had_enough_memory,
+            file_bytes_peak: body.file_bytes_peak,
+        }
     }
 }
 

@@ -23,14 +23,26 @@ pub(super) struct ReuseBody {
     from: Option<u64>,
     #[prost(bool, tag = "7")]
     is_copying: bool,
+    #[prost(uint64, optional, tag = "8")]
+    adopted_seed: Option<u64>,
+    /// Set only in a job with a seed.
+    #[prost(bool, tag = "9")]
+    has_current_index: bool,
 }
 
 impl From<ReuseState> for ReuseBody {
     fn from(state: ReuseState) -> Self {
-        let ReuseState { scope, has_seed, memory_bytes, results, indexed, from, is_copying } =
-            state;
-        let (scope, from) = (scope.map(|scope| scope.0.to_vec()), from.map(|job| job.0));
-        Self { scope, has_seed, memory_bytes, results, indexed, from, is_copying }
+        Self {
+            scope: state.scope.map(|scope| scope.0.to_vec()),
+            has_seed: state.has_seed,
+            memory_bytes: state.memory_bytes,
+            results: state.results,
+            indexed: state.indexed,
+            from: state.from.map(|job| job.0),
+            is_copying: state.is_copying,
+            adopted_seed: state.adopted_seed,
+            has_current_index: state.has_seed && !state.is_outdated,
+        }
     }
 }
 
@@ -38,8 +50,16 @@ impl TryFrom<ReuseBody> for ReuseState {
     type Error = StoreError;
 
     fn try_from(body: ReuseBody) -> Result<Self, StoreError> {
-        let ReuseBody { scope, has_seed, memory_bytes, results, indexed, from, is_copying } = body;
-        let (scope, from) = (scope.as_deref().map(digest).transpose()?, from.map(JobId));
-        Ok(Self { scope, has_seed, memory_bytes, results, indexed, from, is_copying })
+        Ok(Self {
+            scope: body.scope.as_deref().map(digest).transpose()?,
+            has_seed: body.has_seed,
+            memory_bytes: body.memory_bytes,
+            results: body.results,
+            indexed: body.indexed,
+            from: body.from.map(JobId),
+            is_copying: body.is_copying,
+            adopted_seed: body.adopted_seed,
+            is_outdated: body.has_seed && !body.has_current_index,
+        })
     }
 }

@@ -4,6 +4,7 @@ use manyhands_core::base::id::JobId;
 use manyhands_core::job::manifest::{Dependencies, Dependency, Manifest};
 use manyhands_core::job::workflow::{Deferral, Links, Scope, StopState, Update, WorkflowState};
 use manyhands_core::store::StoreError;
+use manyhands_core::unit::Restoration;
 use manyhands_core::unit::{Dataflow, Trigger};
 use manyhands_proto::v1;
 use prost::Message;
@@ -149,6 +150,48 @@ pub(super) struct DataflowBody {
     /// Present if the unit counts towards a stop: whether as a hit, or else as a failure.
     #[prost(bool, optional, tag = "4")]
     is_hit: Option<bool>,
+    #[prost(message, optional, tag = "5")]
+    restoration: Option<RestorationBody>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct RestorationBody {
+    /// Absent if the restoration has failed.
+    #[prost(uint32, optional, tag = "1")]
+    first: Option<u32>,
+    #[prost(int64, optional, tag = "2")]
+    reused_from: Option<i64>,
+    #[prost(bool, tag = "3")]
+    lacks_input: bool,
+    #[prost(bytes = "vec", optional, tag = "4")]
+    inputs: Option<Vec<u8>>,
+}
+
+impl From<Restoration> for RestorationBody {
+    fn from(restoration: Restoration) -> Self {
+        let Restoration::Running { first, reused_from, inputs } = restoration else {
+            return Self { lacks_input: restoration == Restoration::LacksInput, ..Self::default() };
+        };
+        Self {
+            first: Some(first.into()),
+            reused_from: reused_from.map(unit_key),
+            lacks_input: false,
+            inputs: inputs.map(|inputs| inputs.0.to_vec()),
+        }
+    }
+}
+
+impl TryFrom<RestorationBody> for Restoration {
+    type Error = StoreError;
+
+    fn try_from(body: RestorationBody) -> Result<Self, StoreError> {
+        let Some(first) = body.first else {
+            return Ok(if body.lacks_input { Self::LacksInput } else { Self::Failed });
+        };
+        let reused_from = body.reused_from.map(unit_id).transpose()?;
+        let inputs = body.inputs.as_deref().map(digest).transpose()?;
+        Ok(Self::Running { first: narrow("first", first)?, reused_from, inputs })
+    }
 }
 
 impl From<&Dataflow> for DataflowBody {
@@ -158,6 +201,7 @@ impl From<&Dataflow> for DataflowBody {
             previous: dataflow.previous.map(u32::from),
             discarded: dataflow.discarded.clone(),
             is_hit: dataflow.trigger.map(|trigger| trigger == Trigger::Hit),
+            restoration: dataflow.restoration.map(Into::into),
         }
     }
 }
@@ -171,6 +215,7 @@ impl TryFrom<DataflowBody> for Dataflow {
             previous: body.previous.map(|number| narrow("previous", number)).transpose()?,
             discarded: body.discarded,
             trigger: body.is_hit.map(|is_hit| if is_hit { Trigger::Hit } else { Trigger::Failure }),
+            restoration: body.restoration.map(TryInto::try_into).transpose()?,
         })
     }
 }

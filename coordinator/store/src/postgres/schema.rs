@@ -63,6 +63,15 @@ impl Postgres {
         Ok(format)
     }
 
+    /// Whether the database has run all migrations.
+    ///
+    /// # Errors
+    ///
+    /// As [`format`](Self::format).
+    pub fn is_current(&self) -> Result<bool> {
+        Ok(self.format()? == MIGRATIONS.len() as u64)
+    }
+
     /// The engine's tables in the format that this database has.
     pub fn engine_tables(&self) -> Result<Vec<Table>> {
         Ok(match self.format()? {

@@ -58,7 +58,12 @@ async fn revoked_scientist_loses_their_own_jobs_and_an_upload_in_progress() {
     let session = Visitor::signed_in(&grid, &scientist).await;
     let watch = scientist.jobs.watch(v1::GetJobRequest { job }).await.unwrap();
     let (chunks, received) = mpsc::channel(1);
-    let head = v1::PutHead { digest: vec![1; 32].into(), size_bytes: 10, confidential: false };
+    let head = v1::PutHead {
+        offset: None,
+        digest: vec![1; 32].into(),
+        size_bytes: 10,
+        confidential: false,
+    };
     chunks.send(v1::PutChunk { head: Some(head), data: vec![1].into() }).await.unwrap();
     let mut blobs = scientist.blobs.clone();
     let revocation = async {
@@ -70,7 +75,8 @@ async fn revoked_scientist_loses_their_own_jobs_and_an_upload_in_progress() {
 
     assert_eq!(upload.unwrap_err().code(), Code::PermissionDenied);
     assert_eq!(error_of(watch.into_inner()).await.code(), Code::PermissionDenied);
-    let outputs = scientist.jobs.outputs(v1::OutputsRequest { job, from: 0 }).await;
+    let outputs =
+        scientist.jobs.outputs(v1::OutputsRequest { job, from: 0, include_withdrawn: false }).await;
     assert_eq!(outputs.unwrap_err().code(), Code::PermissionDenied);
     assert_eq!(session.status(&format!("/jobs/{job}/results.csv")).await, 403);
     grid.stop().await;

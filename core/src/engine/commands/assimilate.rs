@@ -46,7 +46,8 @@ fn assimilate_unit(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) -> Assimil
     let is_changed =
         unit.previous().and_then(Replica::class) != unit.canonical().and_then(Replica::class);
     let restored_bytes = if unit.discarded().is_empty() { 0 } else { unit.discarded_bytes() };
-    unit.edit_dataflow(|it| (it.previous, it.discarded) = (None, Vec::new()));
+    unit.forget_previous_result();
+    unit.edit_dataflow(|it| it.discarded = Vec::new());
     let (unit, job) = rows.unit_and_job_mut(id);
     count_result(job, unit);
     job.counts.validated -= 1;

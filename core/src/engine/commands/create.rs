@@ -168,7 +168,8 @@ impl Creation {
         let is_needed = job.reuse.from.is_some() || job.requirement.profile >= profile::PIPELINE;
         // The stored form of a manifest says nothing about browsers or restrictions.
         let manifest = is_needed.then(|| {
-            manifest.clone().with_browsers(true).with_restrictions(RestrictionKeys::default())
+            let manifest = manifest.clone().with_adopted_seed(job.reuse.adopted_seed);
+            manifest.with_browsers(true).with_restrictions(RestrictionKeys::default())
         });
         Write::PutLinks(job.id, Arc::new(Links { dependencies, jobs, manifest }))
     }

@@ -38,6 +38,7 @@ pub(crate) fn load(store: &dyn Store, expand: &Expand) -> Result<Option<Loaded>,
             optional: job.optional_outputs.clone(),
             temporary: job.workflow.temporary.clone(),
             is_read: job.workflow.temporary_until > 0,
+            adopted_seed: job.reuse.adopted_seed,
         };
         let manifest = submit.manifest.clone().with_restrictions((&job.restrictions).into());
         let submit = Submit { manifest, options, ..(**submit).clone() };

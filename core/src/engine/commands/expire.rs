@@ -74,9 +74,7 @@ pub(crate) fn decide(loaded: Loaded, cx: &mut Context<'_>) -> Decision {
     for replica in &expired {
         expire_lease(&mut rows, *replica, cx);
     }
-    if let Some(reopening) = reopening {
-        reopen::reopen(&mut rows, &reopening, cx);
-    }
+    let logged = reopening.and_then(|reopening| reopen::reopen(&mut rows, &reopening, cx));
     if let Some(sweep) = sweep {
         sweep.run(&mut rows, cx);
     }
@@ -94,7 +92,9 @@ pub(crate) fn decide(loaded: Loaded, cx: &mut Context<'_>) -> Decision {
     }
     // This moves backwards if the clock was set back. Announcing a unit twice is harmless.
     *cx.announced_until = cx.now;
-    Decision { reply: Reply::Expired { leases: expired.len() }, writes: rows.into_writes() }
+    let mut writes = rows.into_writes();
+    writes.extend(logged);
+    Decision { reply: Reply::Expired { leases: expired.len() }, writes }
 }
 
 /// The time of the next `Expire`. It is `now` if the last one left work unfinished.

@@ -19,7 +19,7 @@ pub(crate) fn decide(job: Option<Job>, batch: IndexResults) -> Decision {
     let mut writes = vec![Write::IndexResults(batch.entries)];
     if let Some(state) = batch.complete {
         match job.reuse.scope {
-            Some(_) => job.reuse.indexed = state.results,
+            Some(_) => (job.reuse.indexed, job.reuse.is_outdated) = (state.results, false),
             None => job.reuse = state,
         }
         writes.push(Write::PutJob(Box::new(job)));

@@ -17,6 +17,7 @@ use crate::engine::unit::advance::{block, restart};
 use crate::engine::unit::settle::{ResultChange, update_host_stats};
 use crate::internal::QuotaExceeded;
 use crate::job::raised_limits::RaisedLimits;
+use crate::job::withdrawal::WithdrawalCause;
 use crate::job::workflow::Scope;
 use crate::job::{Job, JobState};
 use crate::store::{Store, StoreError};
@@ -106,7 +107,7 @@ pub(crate) fn restart_unit(
 ) {
     if rows.unit(id).is_some_and(|unit| unit.canonical().is_some()) {
         if !rows.tainted_chains(id).is_empty() {
-            recheck(rows, id, cx);
+            recheck(rows, id, WithdrawalCause::Suspension, cx);
         }
         return;
     }

@@ -1,4 +1,4 @@
-//! Builds the audit log entries of changes that volunteers make.
+//! Builds the audit log entries of changes that volunteers make or cause.
 
 use super::context::Context;
 use crate::api::audit_log::AuditLogEntry;

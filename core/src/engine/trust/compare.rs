@@ -1,13 +1,14 @@
 //! Compares a result that has no vote with the accepted one. Such a result arrived late, or came
 //! from a host on probation.
 
-use super::reopen::{has_result, reopen_unit};
+use super::reopen::{has_result, note_cause, reopen_unit};
 use crate::base::id::ReplicaId;
 use crate::engine::state::context::Context;
 use crate::engine::state::rows::Rows;
 use crate::engine::unit::blame;
 use crate::engine::unit::settle::reward_valid_replica;
 use crate::internal::CheckKind;
+use crate::job::withdrawal::WithdrawalCause;
 use crate::unit::replica::{Replica, Verdict};
 use crate::unit::{UnitState, WorkUnit};
 
@@ -38,6 +39,7 @@ pub(crate) fn compare(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
         blame::blame(rows, id.unit, &replica, cx);
     } else if has_confidence {
         // A newcomer that disagrees with one unchecked host may be right, so ask a third host.
+        note_cause(rows.job_mut(id.unit.job), WithdrawalCause::Disagreement);
         reopen_unit(rows, id.unit, CheckKind::RECHECK, cx);
     }
 }

@@ -5,7 +5,6 @@ use crate::base::id::{HostId, UnitId};
 use crate::engine::state::context::Context;
 use crate::engine::state::rows::Rows;
 use crate::engine::unit::blame::expire_leases;
-use crate::engine::unit::duplicates::duplicate_votes;
 use crate::host::Host;
 use crate::host::linked::LINKED_MAX;
 use crate::store::{Store, StoreError};
@@ -63,9 +62,9 @@ impl AccountRecheck {
         }
     }
 
-    /// Whether a unit's result rests on two votes of one account, and another volunteer can replace
-    /// one. Without such a volunteer, a finished job would never finish again.
-    pub(super) fn needs_new_vote(&self, rows: &Rows, id: UnitId, cx: &Context<'_>) -> bool {
+    /// Whether another volunteer can replace one of two votes of the account. Without such a
+    /// volunteer, a finished job would never finish again.
+    pub(super) fn can_replace_vote(&self, rows: &Rows, id: UnitId, cx: &Context<'_>) -> bool {
         let (Some(unit), job) = (rows.unit(id), rows.job(id.job)) else { return false };
         let can_vote = |host: &Host| {
             cx.tracker.is_expected(host, job.policy.lease_ms, cx.now)
@@ -73,8 +72,6 @@ impl AccountRecheck {
                 && !host.capabilities.is_browser()
                 && unit.eligibility(host) == Eligibility::New
         };
-        !job.is_cancelled()
-            && !duplicate_votes(rows, id).is_empty()
-            && self.others.iter().any(can_vote)
+        !job.is_cancelled() && self.others.iter().any(can_vote)
     }
 }

@@ -6,21 +6,25 @@
 //!
 //! The host's row stores a cursor into its units, and each `Expire` processes one batch.
 
+use std::collections::BTreeSet;
+
 use crate::base::counter;
-use crate::base::id::{HostId, UnitId};
+use crate::base::id::{HostId, JobId, UnitId};
 use crate::base::limits::REOPEN_BATCH;
 use crate::engine::state::context::Context;
+use crate::engine::state::log;
 use crate::engine::state::rows::Rows;
 use crate::engine::trust::linked::AccountRecheck;
-use crate::engine::unit::advance::{advance, count_as_open, recompute};
-use crate::engine::unit::duplicates::remove_duplicate_votes;
+use crate::engine::unit::advance::{advance, count_as_open, recompute, restore_again};
+use crate::engine::unit::duplicates::{duplicate_votes, remove_duplicate_votes};
 use crate::engine::unit::settle::{ResultChange, update_host_stats};
 use crate::engine::unit::{blame, payment};
 use crate::host::Host;
 use crate::internal::CheckKind;
-use crate::job::JobState;
+use crate::job::withdrawal::WithdrawalCause;
 use crate::job::workflow::Scope;
-use crate::store::{Store, StoreError};
+use crate::job::{Job, JobState};
+use crate::store::{LastIds, Store, StoreError, Write};
 use crate::unit::replica::{Replica, Verdict};
 use crate::unit::{FailReason, UnitState, WorkUnit, transition};
 
@@ -32,6 +36,7 @@ pub(crate) struct Reopening {
     /// The start of the next batch, if there is one.
     next: Option<UnitId>,
     account: AccountRecheck,
+    last_ids: LastIds,
 }
 
 /// Loads the host's next batch of units, if it has any to recheck.
@@ -49,40 +54,63 @@ pub(crate) fn load(
     let last = units.last().filter(|_| units.len() == REOPEN_BATCH);
     let next = last.map(|unit| unit.after());
     let account = AccountRecheck::load(store, rows, host, cx)?;
-    Ok(Some(Reopening { host: host.id, units, next, account }))
+    Ok(Some(Reopening { host: host.id, units, next, account, last_ids: store.last_ids()? }))
 }
 
-/// Rechecks the batch, and advances the host's cursor.
-pub(crate) fn reopen(rows: &mut Rows, reopening: &Reopening, cx: &mut Context<'_>) {
+/// Rechecks the batch, and advances the host's cursor. Returns the entry for the audit log if that
+/// has reopened a finished job.
+pub(crate) fn reopen(
+    rows: &mut Rows,
+    reopening: &Reopening,
+    cx: &mut Context<'_>,
+) -> Option<Write> {
     reopening.account.share_ban(rows, reopening.host, cx);
+    let mut finished: BTreeSet<JobId> = reopening.units.iter().map(|unit| unit.job).collect();
+    finished.retain(|job| rows.job(*job).state == JobState::Finished);
+    let mut is_merge = false;
     for unit in &reopening.units {
-        if rows.unit(*unit).is_some_and(has_result)
-            && reopening.account.needs_new_vote(rows, *unit, cx)
-        {
-            match rows.unit(*unit).and_then(|it| it.reused_from) {
-                Some(_) => discard_reused(rows, *unit, cx),
-                None => remove_duplicate_votes(rows, *unit),
+        let mut cause = WithdrawalCause::Suspension;
+        if rows.unit(*unit).is_some_and(has_result) && !duplicate_votes(rows, *unit).is_empty() {
+            if !reopening.account.can_replace_vote(rows, *unit, cx) {
+                rows.job_mut(unit.job).withdrawals.insert(WithdrawalCause::UncheckedMerge);
+            } else if rows.unit(*unit).is_some_and(|it| it.reused_from.is_some()) {
+                is_merge = true;
+                discard_reused(rows, *unit, WithdrawalCause::Merge, cx);
+            } else {
+                (is_merge, cause) = (true, WithdrawalCause::Merge);
+                remove_duplicate_votes(rows, *unit);
             }
         }
         withdraw_final_verdicts(rows, *unit, cx);
-        recheck(rows, *unit, cx);
+        recheck(rows, *unit, cause, cx);
     }
     let host = rows.host_mut(reopening.host);
     match (&mut host.reopening, reopening.next) {
         (Some(ongoing), Some(next)) => ongoing.from = next,
         (ongoing, _) => *ongoing = None,
     }
+    let key = host.key;
+    finished.retain(|job| rows.job(*job).state != JobState::Finished);
+    let what = describe(&finished, reopening.host, is_merge)?;
+    Some(log::entry(reopening.last_ids, key, what, cx))
+}
+
+fn describe(reopened: &BTreeSet<JobId>, host: HostId, is_merge: bool) -> Option<String> {
+    let jobs: Vec<String> = reopened.iter().map(|job| format!("job {job}")).collect();
+    let reason = if is_merge { "its account was merged" } else { "it returned a wrong result" };
+    (!jobs.is_empty())
+        .then(|| format!("reopened {}, which host {host} had confirmed: {reason}", jobs.join(", ")))
 }
 
 /// Reopens the unit if it has lost its quorum. It must be loaded with its hosts.
-pub(crate) fn recheck(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+pub(crate) fn recheck(rows: &mut Rows, id: UnitId, cause: WithdrawalCause, cx: &mut Context<'_>) {
     let tainted = rows.tainted_chains(id);
     let Some(unit) = rows.unit(id) else { return };
     let job = rows.job(id.job);
     let is_cancelled = job.is_cancelled();
     if unit.reused_from.is_some() {
         if !is_cancelled && !tainted.is_empty() {
-            discard_reused(rows, id, cx);
+            discard_reused(rows, id, cause, cx);
         }
         return;
     }
@@ -90,7 +118,13 @@ pub(crate) fn recheck(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     let has_result = has_result(unit);
     if has_result && transition::is_supported(unit, &job.policy, is_untainted) {
         let accepted = unit.first_valid().and_then(Replica::class);
-        return payment::reconcile_caught_hosts(rows, id, accepted, cx.now);
+        // The other bytes may have been a lie.
+        let is_doubtful = unit.is_irreproducible() && !tainted.is_empty();
+        payment::reconcile_caught_hosts(rows, id, accepted, cx.now);
+        if is_doubtful {
+            restore_again(rows, id, cx);
+        }
+        return;
     }
     let test = remaining_test(unit, is_untainted);
     payment::reconcile_caught_hosts(rows, id, None, cx.now);
@@ -99,9 +133,17 @@ pub(crate) fn recheck(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     }
     let job = rows.job_mut(id.job);
     job.tally.reopened = job.tally.reopened.saturating_add(1);
+    note_cause(job, cause);
     let unit = rows.unit_mut(id);
     unit.reopened = unit.reopened.saturating_add(1);
     reopen_unit(rows, id, test, cx);
+}
+
+/// Records why a result is withdrawn. With a confidence, that is routine until the job's end.
+pub(crate) fn note_cause(job: &mut Job, cause: WithdrawalCause) {
+    if job.policy.confidence.is_none() || job.state == JobState::Finished {
+        job.withdrawals.insert(cause);
+    }
 }
 
 /// Withdraws invalid verdicts if the result that they rest on has lost its quorum, and reopening
@@ -157,6 +199,7 @@ pub(crate) fn reopen_unit(rows: &mut Rows, id: UnitId, test: CheckKind, cx: &mut
     update_host_stats(rows, id, ResultChange::Withdrawn);
     let unit = rows.unit_mut(id);
     let withdrawn = transition::reopen(unit);
+    unit.edit_dataflow(|it| it.restoration = None);
     unit.set_check(test);
     if has_confidence {
         unit.reserve_votes_for_draw();
@@ -213,11 +256,11 @@ fn revert_verdict(rows: &mut Rows, id: UnitId, number: u16, verdict: Verdict) {
 
 /// Recomputes a reused unit from scratch. Its copied votes cannot be compared with new ones:
 /// without an explicit seed, the unit gets different random numbers in this job.
-fn discard_reused(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+fn discard_reused(rows: &mut Rows, id: UnitId, cause: WithdrawalCause, cx: &mut Context<'_>) {
     let job = rows.job_mut(id.job);
     job.tally.reopened = job.tally.reopened.saturating_add(1);
-    let is_in_workflow = job.workflow.is_dependent || job.has_dependents();
-    if is_in_workflow && job.policy.confidence.is_none() {
+    note_cause(job, cause);
+    if job.policy.confidence.is_none() {
         return recompute(rows, id, cx);
     }
     job.reused -= 1;

@@ -9,6 +9,7 @@ use crate::engine::state::context::{Change, Context};
 use crate::engine::state::rows::Rows;
 use crate::engine::unit::duplicates::remove_duplicate_votes;
 use crate::internal::NeedsAuditor;
+use crate::job::withdrawal::WithdrawalCause;
 use crate::job::workflow::Scope;
 use crate::job::{Counts, JobState, Settling};
 use crate::unit::replica::{Failure, Replica, ReplicaState};
@@ -23,7 +24,9 @@ pub(crate) fn advance(rows: &mut Rows, changed: ReplicaId, cx: &mut Context<'_>)
     let tainted = rows.tainted_chains(id);
     let is_untainted = |replica: &Replica| !tainted.contains(&replica.chain);
     sampling::draw(rows, id, is_untainted, cx);
-    if dispute::continue_or_open(rows, id, is_untainted, cx) {
+    if dispute::continue_or_open(rows, id, is_untainted, cx)
+        || abandon_if_different(rows, id, is_untainted, cx)
+    {
         return;
     }
     let (unit, job) = rows.unit_in_job(id);
@@ -68,7 +71,7 @@ pub(crate) fn fail_over_limit(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>)
 }
 
 fn count_failed(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
-    rows.unit_mut(id).edit_dataflow(|it| it.previous = None);
+    rows.unit_mut(id).forget_previous_result();
     let job = rows.job_mut(id.job);
     job.counts.open -= 1;
     job.counts.failed += 1;
@@ -142,6 +145,64 @@ pub(crate) fn recompute(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     cx.effects.job_changed(id.job);
 }
 
+/// Recomputes a unit for its removed or lost outputs. It must be loaded with its hosts.
+pub(crate) fn restore(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+    if !rows.job(id.job).is_cancelled() && !rows.unit(id).is_some_and(WorkUnit::is_irreproducible) {
+        rows.unit_mut(id).begin_restoration();
+        recompute(rows, id, cx);
+    }
+}
+
+/// Like [`restore`], after the cause of an earlier failure to do so has gone.
+pub(crate) fn restore_again(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
+    if !rows.job(id.job).is_cancelled() {
+        rows.unit_mut(id).edit_dataflow(|it| it.restoration = None);
+        restore(rows, id, cx);
+    }
+}
+
+/// Gives up restoring a unit if its new votes agree on another result. Returns whether it did. If
+/// the earlier result has lost its quorum meanwhile, the new one is a correction instead.
+fn abandon_if_different(
+    rows: &mut Rows,
+    id: UnitId,
+    is_untainted: impl Fn(&Replica) -> bool,
+    cx: &mut Context<'_>,
+) -> bool {
+    let Some(unit) = rows.unit(id).filter(|it| it.is_restoring() && it.state == UnitState::Open)
+    else {
+        return false;
+    };
+    let result = transition::supported_result(unit, &rows.job(id.job).policy, &is_untainted);
+    result.is_some()
+        && result != unit.previous().and_then(Replica::class)
+        && abandon_restoration(rows, id, cx)
+}
+
+/// Returns a unit whose outputs cannot be restored to its earlier result, if that still has its
+/// quorum. Returns whether it did. The unit must be loaded with its hosts.
+pub(crate) fn abandon_restoration(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) -> bool {
+    let tainted = rows.tainted_chains(id);
+    let (unit, job) = rows.unit_and_job_mut(id);
+    if unit.restored_votes().any(|vote| tainted.contains(&vote.chain)) {
+        job.withdrawals.insert(WithdrawalCause::Suspension);
+        return false;
+    }
+    *counter_for(&mut job.counts, &unit.state) -= 1;
+    job.counts.done += 1;
+    job.withdrawals.insert(WithdrawalCause::Irreproducible);
+    cx.unit_changed(job, id.index, false);
+    let aborted = rows.unit_mut(id).abandon_restoration();
+    // If one of the new hosts is caught later, the unit gets another attempt.
+    let hosts: Vec<_> = rows.unit(id).into_iter().flat_map(WorkUnit::hosts).collect();
+    hosts.into_iter().for_each(|host| rows.record_vote(host, id));
+    let is_reused = rows.unit(id).is_some_and(|unit| unit.reused_from.is_some());
+    rows.job_mut(id.job).reused += u32::from(is_reused);
+    abort_leases(rows, id, &aborted, cx);
+    end_job_if_last(rows, id.job, cx);
+    true
+}
+
 /// Ends a waiting unit as failed or skipped. Its row must be loaded, if it has one.
 pub(crate) fn end_unstarted(rows: &mut Rows, id: UnitId, state: UnitState, cx: &mut Context<'_>) {
     let job = rows.job_mut(id.job);
@@ -178,7 +239,7 @@ pub(crate) fn cancel(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     dispute::cancel(rows, id, cx);
     let aborted = transition::cancel(rows.unit_mut(id));
     blame::reinstate_unrefuted(rows, id, cx);
-    rows.unit_mut(id).edit_dataflow(|it| it.previous = None);
+    rows.unit_mut(id).forget_previous_result();
     abort_leases(rows, id, &aborted, cx);
     let counts = &mut rows.job_mut(id.job).counts;
     counts.open -= 1;

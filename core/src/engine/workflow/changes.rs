@@ -4,6 +4,7 @@ use super::pass::Pass;
 use super::{deferral, stop};
 use crate::base::id::{JobId, UnitId};
 use crate::engine::state::context::{Change, Context};
+use crate::job::withdrawal::WithdrawalCause;
 use crate::job::workflow::{Scope, Update};
 use crate::store::StoreError;
 use crate::unit::UnitState;
@@ -73,9 +74,12 @@ fn notify_readers(
 
 fn notify(pass: &mut Pass<'_>, job: JobId, unit: Option<(UnitId, bool)>) -> Result<(), StoreError> {
     let reader = pass.rows.job(job);
+    // Only blocked, failed and irreproducible units wait for a confirmation.
+    let is_settled = reader.is_complete()
+        && reader.counts.waiting == 0
+        && !reader.withdrawals.contains(WithdrawalCause::Irreproducible);
     let scope = match unit {
-        // Only blocked and failed units wait for a confirmation.
-        Some((_, false)) if reader.is_complete() && reader.counts.waiting == 0 => return Ok(()),
+        Some((_, false)) if is_settled => return Ok(()),
         // A cancelled job is evaluated in full if it is retried.
         None if reader.is_cancelled() => return Ok(()),
         Some((of, is_changed)) => Scope::Dependents { of, is_changed, dependency: 0, nth: 0 },

@@ -5,12 +5,15 @@ use super::reuse;
 use super::scan::{self, Inputs, Ready};
 use crate::base::id::UnitId;
 use crate::engine::state::context::Context;
-use crate::engine::unit::advance::{block, end_unstarted, restart};
+use crate::engine::unit::advance::{
+    abandon_restoration, block, end_unstarted, restart, restore_again,
+};
 use crate::job::JobState;
+use crate::job::withdrawal::WithdrawalCause;
 use crate::job::workflow::Scope;
 use crate::store::StoreError;
-use crate::unit::supply::cancelled_message;
-use crate::unit::{FailReason, UnitState, WorkUnit};
+use crate::unit::supply::{cancelled_message, irreproducible_message};
+use crate::unit::{FailReason, Restoration, UnitState, WorkUnit};
 
 /// The reason why a unit is evaluated.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -35,6 +38,11 @@ pub(super) fn unit(
     let (may_release, is_stopped) = (job.may_release(), job.is_stopped());
     let state = pass.rows.unit(id).map_or(UnitState::Blocked, |unit| unit.state.clone());
     let recorded_inputs = pass.rows.unit(id).and_then(WorkUnit::inputs);
+    if cause != Cause::Changed && has_regained_inputs(pass, id, cx)? {
+        pass.rows.load_unit_and_hosts(pass.store, id)?;
+        restore_again(&mut pass.rows, id, cx);
+        return Ok(());
+    }
     let is_unaffected = match state {
         UnitState::Cancelled => true,
         UnitState::Blocked => {
@@ -79,6 +87,20 @@ pub(super) fn unit(
     Ok(())
 }
 
+/// Whether the unit could not be restored for lack of an input, which can be had again.
+fn has_regained_inputs(
+    pass: &mut Pass<'_>,
+    id: UnitId,
+    cx: &mut Context<'_>,
+) -> Result<bool, StoreError> {
+    let unit = pass.rows.unit(id).filter(|it| it.restoration() == Some(Restoration::LacksInput));
+    let Some(recorded) = unit.and_then(WorkUnit::inputs) else { return Ok(false) };
+    Ok(matches!(
+        scan::inputs(pass, id, cx)?,
+        Inputs::Ready(ready) if ready.irreproducible.is_none() && ready.digest() == recorded
+    ))
+}
+
 /// Discards the unit's results and running replicas, and notifies its dependents.
 fn retract(pass: &mut Pass<'_>, id: UnitId, cx: &mut Context<'_>) -> Result<(), StoreError> {
     let Some(unit) = pass.rows.unit(id) else { return Ok(()) };
@@ -88,11 +110,16 @@ fn retract(pass: &mut Pass<'_>, id: UnitId, cx: &mut Context<'_>) -> Result<(), 
     let had_ended = !unit.replicas.is_empty()
         || matches!(unit.state, UnitState::Failed { .. } | UnitState::Skipped { .. });
     let was_reused = unit.reused_from.is_some();
+    let result = unit.result().map(|replica| replica.number);
     pass.rows.load_unit_and_hosts(pass.store, id)?;
     block(&mut pass.rows, id, cx);
+    if result.is_some() {
+        pass.rows.job_mut(id.job).withdrawals.insert(WithdrawalCause::Inputs);
+    }
     let unit = pass.rows.unit_mut(id);
-    unit.edit_dataflow(|it| it.previous = None);
-    unit.forget_inline_outputs();
+    unit.forget_previous_result();
+    // The withdrawn result can be fetched until the unit ends again.
+    unit.drop_inline(result);
     if was_reused {
         unit.forget_reused();
         unit.state = UnitState::Blocked;
@@ -138,12 +165,18 @@ fn release(
     ready: Ready,
     cx: &mut Context<'_>,
 ) -> Result<(), StoreError> {
+    if pass.rows.unit(id).is_some_and(|unit| unit.restores_other_inputs(ready.digest())) {
+        retract(pass, id, cx)?;
+    }
     if reuse::copy(pass, id, Some(&ready), cx)? {
         return Ok(());
     }
     let is_cancelled = |it: &&UnitId| pass.rows.job(it.job).state == JobState::Cancelled;
     if let Some(predecessor) = ready.discarded.iter().find(is_cancelled) {
         return fail(pass, id, cancelled_message(*predecessor), cx);
+    }
+    if let Some(predecessor) = ready.irreproducible {
+        return lack_input(pass, id, predecessor, cx);
     }
     if !ready.discarded.is_empty() {
         ready.discarded.iter().for_each(|it| cx.update(it.job, Scope::Recompute(it.index)));
@@ -160,4 +193,24 @@ fn release(
     ready.largest_hosts.into_iter().for_each(|host| cx.locality.record_successor(host, id));
     cx.effects.work_ready(id.job, 1);
     Ok(())
+}
+
+/// Ends a unit that needs an output which cannot be restored. If it was only being restored itself,
+/// it keeps its result.
+fn lack_input(
+    pass: &mut Pass<'_>,
+    id: UnitId,
+    predecessor: UnitId,
+    cx: &mut Context<'_>,
+) -> Result<(), StoreError> {
+    if pass.rows.unit(id).is_some_and(WorkUnit::is_restoring) {
+        pass.rows.load_unit_and_hosts(pass.store, id)?;
+        if abandon_restoration(&mut pass.rows, id, cx) {
+            pass.rows
+                .unit_mut(id)
+                .edit_dataflow(|it| it.restoration = Some(Restoration::LacksInput));
+            return Ok(());
+        }
+    }
+    fail(pass, id, irreproducible_message(predecessor), cx)
 }

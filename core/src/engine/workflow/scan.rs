@@ -48,6 +48,8 @@ pub(super) struct Ready {
     is_converged: bool,
     /// Predecessors whose output was discarded.
     pub(super) discarded: Vec<UnitId>,
+    /// One of those that cannot compute it again.
+    pub(super) irreproducible: Option<UnitId>,
     /// The size of the largest input that is a blob.
     largest_bytes: u64,
     /// The hosts that computed that input.
@@ -89,6 +91,8 @@ impl Ready {
         }
         if unit.discarded().contains(&output.name) {
             self.discarded.push(unit.id);
+            self.irreproducible =
+                self.irreproducible.or_else(|| unit.is_irreproducible().then_some(unit.id));
         } else if output.inline.is_none() && output.bytes > self.largest_bytes {
             self.largest_bytes = output.bytes;
             self.largest_hosts = unit.valid_votes().map(|it| it.host).collect();

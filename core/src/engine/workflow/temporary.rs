@@ -4,7 +4,7 @@ use super::pass::Pass;
 use crate::base::id::{JobId, UnitId};
 use crate::base::limits::EXPIRE_BATCH;
 use crate::engine::state::context::Context;
-use crate::engine::unit::advance::recompute;
+use crate::engine::unit::advance::restore as restore_unit;
 use crate::job::Job;
 use crate::job::manifest::output_pattern::matches;
 use crate::job::manifest::parameters::replace;
@@ -187,7 +187,7 @@ pub(super) fn restore_inputs(
         if pass.peek(predecessor, |unit, _| unit.is_some_and(is_discarded))? {
             pass.rows.load_unit_and_hosts(pass.store, id)?;
             if pass.rows.unit(id).is_some_and(|it| it.state == UnitState::Open || is_done(it)) {
-                recompute(&mut pass.rows, id, cx);
+                restore_unit(&mut pass.rows, id, cx);
             }
             break;
         }
@@ -205,7 +205,7 @@ pub(super) fn recompute_discarded(
     pass.rows.load_unit_and_hosts(pass.store, id)?;
     let may_lack_outputs = |it: &WorkUnit| !it.discarded().is_empty() || it.reused_from.is_some();
     if pass.rows.unit(id).is_some_and(|unit| is_done(unit) && may_lack_outputs(unit)) {
-        recompute(&mut pass.rows, id, cx);
+        restore_unit(&mut pass.rows, id, cx);
     }
     Ok(())
 }

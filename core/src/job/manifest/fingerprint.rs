@@ -55,6 +55,12 @@ pub(super) fn unit(recipe: Recipe<'_>, index: u32) -> Digest {
     }
     let own =
         recipe.draft.inputs.iter().filter(|it| !it.source.is_fixed() || it.path.contains('{'));
+    // A list of inputs has their order, also where common and own ones alternate.
+    let is_common = recipe.draft.inputs.iter().map(|it| u8::from(it.source.is_fixed()));
+    let has_list = recipe.args.iter().any(|arg| arg.input_patterns().next().is_some());
+    if has_list && !is_common.clone().rev().is_sorted() {
+        fields.add(b'c', &[&is_common.collect::<Vec<_>>()]);
+    }
     let own = own.map(|it| (Some(it.path.as_str()), &it.source));
     for (path, source) in own.chain(recipe.other_inputs(index)) {
         if let Some(file) = file(source, &grid) {

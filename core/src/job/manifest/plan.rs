@@ -45,6 +45,8 @@ pub struct FanOut {
     pub items: Items,
     /// Whether a unit that lacks the output gives no values, instead of one unit that fails.
     pub is_optional: bool,
+    /// Whether [`Items::Files`] are in their natural order, instead of alphabetical.
+    pub has_natural_order: bool,
 }
 
 /// The values of a [`FanOut`].

@@ -21,6 +21,8 @@ pub const DEPENDENT: u32 = 5;
 /// Adds [named inputs](super::Dependencies::is_named), files in tables, lists of inputs in
 /// arguments, placeholders in paths, and conditions that stop a job.
 pub const PIPELINE: u32 = 6;
+/// A unit gets the outputs that match a pattern in their natural order, not alphabetically.
+pub const NATURAL_ORDER: u32 = 7;
 
 /// The first profile's limit on a unit's inputs, and on its outputs including standard output.
 pub const INPUTS_FIRST_MAX: usize = 64;

@@ -8,6 +8,7 @@ use super::link::{LinkError, Linked, Sources, link};
 use super::preflight::check_units;
 use crate::base::digest::Digest;
 use crate::base::limits::{FAN_OUT_BYTES_MAX, UNITS_MAX};
+use crate::base::natural::natural_cmp;
 use crate::base::size::Size;
 use crate::job::manifest::axis::{positions, texts};
 use crate::job::manifest::output_pattern::{STDOUT, example, matches};
@@ -69,7 +70,10 @@ pub fn produced<'a, E: From<ExpandError>>(
     let columns = match &fan_out.items {
         Items::Files => {
             let names = names.filter(|name| *name != STDOUT && matches(&output, name));
-            let items: Vec<Vec<String>> = names.map(|name| vec![name.to_owned()]).collect();
+            let mut items: Vec<Vec<String>> = names.map(|name| vec![name.to_owned()]).collect();
+            if fan_out.has_natural_order {
+                items.sort_by(|a, b| natural_cmp(&a[0], &b[0]));
+            }
             let is_missing = items.is_empty() && !fan_out.is_optional;
             return Ok(if is_missing { Produced::Missing } else { Produced::Items(items) });
         }

@@ -245,8 +245,7 @@ impl Reading<'_> {
         }
         // A gathering input has a folder even if it reads one unit.
         if self.input.gathers && !matches.iter().any(|it| matches!(it, AxisMatch::All(_))) {
-            let values = Values::List(vec![String::new()]);
-            matches.push(AxisMatch::All(Axis { name: "unit".to_owned(), values }));
+            matches.push(AxisMatch::All(single_axis(&matches, axes, &dependency)));
         }
         match (&mut dependency.origin, self.producer) {
             (Origin::Stage { manifest, selection, .. }, Some(producer)) => {
@@ -369,6 +368,18 @@ impl Reading<'_> {
             (!is_same_name(name, other)).then(|| (name.clone(), value.to_owned()))
         })
     }
+}
+
+/// An axis with one empty value, whose name hides none of the scientist's parameters.
+fn single_axis(matches: &[AxisMatch], axes: &[Axis], dependency: &Dependency) -> Axis {
+    const NAME: &str = "unit";
+    let gathered = || matches.iter().filter_map(AxisMatch::axis);
+    let mut texts = dependency.path.iter().chain([&dependency.output]);
+    let is_used = texts.any(|text| placeholders(text).any(|it| is_same_name(it, NAME)))
+        && gathered().chain(axes).any(|axis| axis.defines(NAME));
+    let is_taken = gathered().any(|axis| axis.name == NAME || axis.titles().any(|it| it == NAME));
+    let name = if is_used || is_taken { "gathered.unit" } else { NAME };
+    Axis { name: name.to_owned(), values: Values::List(vec![String::new()]) }
 }
 
 /// The condition that both units have the same value of a parameter.

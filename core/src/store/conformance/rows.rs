@@ -65,6 +65,7 @@ pub fn key(number: u64) -> Key {
 pub fn job(id: u64) -> Job {
     Job {
         restrictions: Default::default(),
+        withdrawals: Default::default(),
         id: JobId(id),
         manifest: digest(id),
         submitter: key(1_000),
@@ -226,6 +227,7 @@ fn replicas() -> Vec<Replica> {
         steps: 4,
         ignored_seed: true,
         had_enough_memory: false,
+        file_bytes_peak: None,
     };
     let success = ReplicaState::Success {
         outputs: vec![Output::inline("a/b", vec![0, 255]), Output::blob("c", digest(5), 1 << 40)],

@@ -47,6 +47,11 @@ pub(super) fn writes(id: u64) -> Vec<Write> {
     let optional_outputs = vec!["{n}.log".to_owned()];
     let (job, id) = (Job { workflow, reuse, optional_outputs, ..job(id) }, JobId(id));
     let dataflow = Dataflow {
+        restoration: Some(crate::unit::Restoration::Running {
+            first: 0,
+            inputs: Some(digest(7)),
+            reused_from: Some(JobId(1).unit(2)),
+        }),
         inputs: Some(digest(8)),
         previous: Some(0),
         discarded: vec!["a.state".to_owned()],

@@ -70,7 +70,9 @@ fn check_chains(unit: &WorkUnit) -> Result<(), Violation> {
         let is_lost = replica.is_lost();
         ensure!(is_last || is_lost, "replica {id} was continued and is not lost")?;
         let is_first = replica.chain == replica.number;
-        let is_continuation = replica.resumed_from.is_some() && !replica.lineage.is_empty();
+        // A reused unit that is recomputed keeps its copied replicas, which have no checkpoints.
+        let is_resumed = replica.resumed_from.is_some() || replica.number < unit.first;
+        let is_continuation = is_resumed && !replica.lineage.is_empty();
         ensure!(is_first != is_continuation, "replica {id}: chain and lineage disagree")?;
     }
     Ok(())

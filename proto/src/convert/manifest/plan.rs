@@ -86,13 +86,15 @@ impl TryFrom<plan::Input> for PlannedInput {
 }
 
 impl From<FanOut> for plan::FanOut {
-    fn from(FanOut { name, source, output, items, is_optional }: FanOut) -> Self {
+    fn from(fan_out: FanOut) -> Self {
+        let FanOut { name, source, output, items, is_optional, has_natural_order } = fan_out;
         let (is_files, columns) = match items {
             Items::Files => (true, Vec::new()),
             Items::Lines => (false, Vec::new()),
             Items::Rows(columns) => (false, columns),
         };
-        Self { name, source: digest_bytes(&source), output, is_files, columns, is_optional }
+        let source = digest_bytes(&source);
+        Self { name, source, output, is_files, columns, is_optional, has_natural_order }
     }
 }
 
@@ -112,6 +114,7 @@ impl TryFrom<plan::FanOut> for FanOut {
             output: bounded("output", PATH_BYTES_MAX, wire.output)?,
             items,
             is_optional: wire.is_optional,
+            has_natural_order: wire.has_natural_order,
         })
     }
 }

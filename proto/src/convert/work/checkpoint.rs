@@ -40,6 +40,7 @@ impl From<Usage> for v1::Usage {
             work: usage.work,
             ignored_seed: usage.ignored_seed,
             had_enough_memory: usage.had_enough_memory,
+            file_bytes_peak: usage.file_bytes_peak,
         }
     }
 }
@@ -54,6 +55,7 @@ impl From<v1::Usage> for Usage {
             steps: wire.steps,
             ignored_seed: wire.ignored_seed,
             had_enough_memory: wire.had_enough_memory,
+            file_bytes_peak: wire.file_bytes_peak,
         }
     }
 }

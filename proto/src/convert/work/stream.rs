@@ -74,7 +74,8 @@ impl From<Outbound> for worker_message::Message {
     fn from(message: Outbound) -> Self {
         match message {
             Outbound::Want(Want { leases, outlook, slots }) => {
-                Self::Want(v1::Want { leases, outlook: Some(outlook.into()), slots })
+                let outlook = Some(outlook.into());
+                Self::Want(v1::Want { leases, outlook, slots, is_data_limited: false })
             }
             Outbound::Renew(renewals) => {
                 Self::Renew(v1::Renew { renewals: renewals.into_iter().map(Into::into).collect() })
@@ -212,6 +213,7 @@ mod tests {
             work: max,
             ignored_seed: true,
             had_enough_memory: true,
+            file_bytes_peak: Some(max),
             steps: max,
         };
         let outputs =

@@ -28,6 +28,7 @@ fn coordinator() -> Identity {
 fn job() -> Job {
     Job {
         restrictions: Default::default(),
+        withdrawals: Default::default(),
         workflow: Default::default(),
         id: JobId(3),
         manifest: Digest([5; 32]),

@@ -122,8 +122,12 @@ fn check_assurance(receipt: &Receipt) -> Result<(), Inconsistent> {
             audits.audited <= audits.accepted() && audits.accepted() <= receipt.units.total;
         ensure(is_subset, "its audit counts are impossible for the job's number of units")?;
     }
-    ensure(receipt.assurance.quorum == quorum, "it claims a quorum other than the job's")?;
-    let has_quorum = |bucket: &Share| bucket.copies >= quorum.into();
+    // Accounts may have been merged, or hosts caught, after they voted.
+    let least = receipt.agreeing.iter().map(|bucket| bucket.copies).min();
+    let claimed = receipt.assurance.quorum;
+    let is_lowered = claimed < quorum && least == Some(claimed.into());
+    ensure(claimed == quorum || is_lowered, "it claims a quorum other than the job's")?;
+    let has_quorum = |bucket: &Share| bucket.copies >= claimed.into();
     ensure(receipt.agreeing.iter().all(has_quorum), "a unit has too few agreeing results")
 }
 

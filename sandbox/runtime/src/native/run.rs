@@ -147,7 +147,10 @@ impl Runner<'_> {
             file_bytes_peak: self.guest.store.data().host.files.stored_bytes_peak,
             steps: self.step,
             ignored_seed: self.guest.store.data().host.has_ignored_seed(),
-            had_enough_memory: !is_resumed && !self.guest.store.data().host.hit_memory_limit,
+            had_enough_memory: !is_resumed
+                && !self.guest.program.has_warm_up
+                && !self.guest.store.data().host.hit_memory_limit,
+            is_resumed,
             ..Usage::default()
         };
         let host = &mut self.guest.store.data_mut().host;

@@ -135,19 +135,4 @@ macro_rules! dispatcher {
 with_calls!(dispatcher);
 
 #[cfg(test)]
-mod tests {
-    use manyhands_prepare::abi::IMPORTS;
-
-    use super::*;
-    use crate::unit::Unit;
-
-    #[test]
-    fn dispatches_every_import() {
-        let mut host = HostState::new(Unit::default()).unwrap();
-        for import in IMPORTS {
-            let (mut bytes, args) = ([0; 64], vec![0; import.params.len()]);
-            let memory = &mut GuestMemory::Direct(&mut bytes);
-            assert!(dispatch(&mut host, memory, import.name, &args).is_some(), "{}", import.name);
-        }
-    }
-}
+mod tests;

@@ -107,22 +107,23 @@ impl HostState {
         fd: u32,
         status: u32,
     ) -> Result<(), Fault> {
-        let bytes = match self.descriptors.get(fd)? {
+        let bytes = match *self.descriptors.get(fd)? {
             Descriptor::Stdin { .. } => file_status(0, REGULAR_FILE, self.stdin.len() as u64),
             Descriptor::Stdout | Descriptor::Stderr | Descriptor::Device(_) => {
                 file_status(0, CHARACTER_DEVICE, 0)
             }
-            Descriptor::File(file) => self.node_status(file.node)?,
-            Descriptor::Directory(directory) => self.node_status(directory.node)?,
+            Descriptor::File(ref file) => self.node_status(file.node)?,
+            Descriptor::Directory(ref directory) => self.node_status(directory.node)?,
         };
         Ok(memory.write(status, &bytes)?)
     }
 
     /// Encodes the `filestat` of a node.
-    pub(super) fn node_status(&self, node: NodeId) -> Result<[u8; 64], Errno> {
+    pub(super) fn node_status(&mut self, node: NodeId) -> Result<[u8; 64], Errno> {
         let file_type = file_type(self.files.kind(node)?);
         let mut status = file_status(inode(node), file_type, self.files.size(node)?);
         let Times { accessed_ns, modified_ns } = self.files.times(node);
+        self.has_seen_time |= self.files.has_working_folder();
         status[24..32].copy_from_slice(&self.files.link_count(node).to_le_bytes());
         status[40..48].copy_from_slice(&accessed_ns.to_le_bytes());
         status[48..56].copy_from_slice(&modified_ns.to_le_bytes());

@@ -105,7 +105,7 @@ impl HostState {
     }
 
     fn read_subscription(
-        &self,
+        &mut self,
         memory: &GuestMemory<'_>,
         address: u32,
     ) -> Result<Subscription, Errno> {
@@ -121,6 +121,7 @@ impl HostState {
         }
         let timeout_ns = memory.read_u64(field(24)?)?;
         let is_absolute = memory.read_u16(field(40)?)? & ABSOLUTE != 0;
+        self.has_seen_time |= is_absolute;
         let due_ns =
             if is_absolute { timeout_ns } else { self.clock_ns.saturating_add(timeout_ns) };
         Ok(Subscription { user_data, tag, trigger: Trigger::Time { due_ns } })

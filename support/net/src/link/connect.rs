@@ -1,6 +1,5 @@
 //! Connects to an endpoint and returns a gRPC channel to the pinned peer.
 
-use std::future::ready;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::pin;
@@ -141,26 +140,31 @@ async fn dial(
     endpoint: &Endpoint,
     identity: &Identity,
 ) -> Result<Channel, LinkError> {
-    let expired = |_elapsed| LinkError::TimedOut { endpoint: endpoint.to_string(), within: limit };
-    let (connection, interceptor) = match endpoint {
-        Endpoint::Pinned { address, key } => {
-            let dial = dial_tls(address, *key, identity);
-            (timeout(limit, dial).await.map_err(expired)??, AssertKey::disabled())
-        }
-        LanEndpoint(key) => {
-            let dial = async {
+    let interceptor = match endpoint {
+        Endpoint::Plain(_) => AssertKey::new(identity.public_key()),
+        Endpoint::Pinned { .. } | LanEndpoint(_) => AssertKey::disabled(),
+    };
+    let channel = start_http2(endpoint, identity, open(limit, endpoint, identity).await?).await?;
+    Ok(InterceptedService::new(channel, interceptor))
+}
+
+async fn open(
+    limit: Duration,
+    endpoint: &Endpoint,
+    identity: &Identity,
+) -> Result<Connection, LinkError> {
+    let dial = async {
+        match endpoint {
+            Endpoint::Pinned { address, key } => dial_tls(address, *key, identity).await,
+            LanEndpoint(key) => {
                 let address = discover(*key, limit / 2).await.ok_or(DiscoveryTimedOut)?;
                 dial_tls(&address, *key, identity).await
-            };
-            (timeout(limit, dial).await.map_err(expired)??, AssertKey::disabled())
-        }
-        Endpoint::Plain(addr) => {
-            let dial = dial_plain((*addr).into());
-            (timeout(limit, dial).await.map_err(expired)??, AssertKey::new(identity.public_key()))
+            }
+            Endpoint::Plain(addr) => dial_plain((*addr).into()).await,
         }
     };
-    let channel = start_http2(endpoint, connection).await?;
-    Ok(InterceptedService::new(channel, interceptor))
+    let expired = |_elapsed| LinkError::TimedOut { endpoint: endpoint.to_string(), within: limit };
+    timeout(limit, dial).await.map_err(expired)?
 }
 
 /// Looks up a coordinator's address by mDNS. The TLS handshake verifies its key afterwards.
@@ -242,14 +246,25 @@ fn wrong_key(error: &io::Error) -> Option<WrongKey> {
     }
 }
 
+/// If the connection is lost, its calls fail, and the next call dials again.
 async fn start_http2(
     endpoint: &Endpoint,
+    identity: &Identity,
     connection: Connection,
 ) -> Result<transport::Channel, LinkError> {
     let http2_error = |source| LinkError::Http2 { endpoint: endpoint.to_string(), source };
-    let mut connection = Some(TokioIo::new(connection));
-    let lost = || io::Error::new(io::ErrorKind::NotConnected, "the connection was lost");
-    let connector = tower::service_fn(move |_uri| ready(connection.take().ok_or_else(lost)));
+    let (mut first, target) = (Some(connection), Arc::new((endpoint.clone(), identity.clone())));
+    let lost = |_error| io::Error::new(io::ErrorKind::NotConnected, "the connection was lost");
+    let connector = tower::service_fn(move |_uri| {
+        let (first, target) = (first.take(), Arc::clone(&target));
+        Box::pin(async move {
+            let connection = match first {
+                Some(connection) => connection,
+                None => open(CONNECT_MAX, &target.0, &target.1).await.map_err(lost)?,
+            };
+            Ok::<_, io::Error>(TokioIo::new(connection))
+        })
+    });
     // The scheme is `http` because TLS is handled below tonic.
     transport::Endpoint::from_shared(format!("http://{endpoint}"))
         .map_err(http2_error)?
@@ -263,7 +278,7 @@ async fn start_http2(
 
 #[cfg(test)]
 mod tests {
-    use std::future::pending;
+    use std::future::{pending, ready};
 
     use super::*;
 

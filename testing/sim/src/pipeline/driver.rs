@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use manyhands_core::account::invite::{Invite, Role};
-use manyhands_core::api::command::{Admit, Cancel, Command, DefineWorkflow, Expand, Retry, Submit};
+use manyhands_core::api::command::{
+    Admit, Cancel, Command, DefineWorkflow, Expand, ExpiryMark, Retry, Submit,
+};
 use manyhands_core::api::effect::Effect;
 use manyhands_core::api::reply::Reply;
 use manyhands_core::api::settings::{LeaseSizing, Settings};
@@ -15,12 +17,14 @@ use manyhands_core::engine::Engine;
 use manyhands_core::job::Job;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_core::job::raised_limits::RaisedLimits;
+use manyhands_core::job::retention::{Action, Retention};
 use manyhands_core::query::reuse::Indexer;
 use manyhands_core::query::{self, Versions};
 use manyhands_core::store::memory::MemoryStore;
 use manyhands_core::store::{Store as _, StoreError, invariant};
 use manyhands_core::unit::replica::Output;
 
+use super::clocks::Clocks;
 use super::error::{PipelineError, missing};
 use super::study::digest_of;
 use crate::workload::SCIENTIST;
@@ -31,6 +35,7 @@ const NAME: &str = "study";
 pub(super) struct Driver {
     pub(super) store: MemoryStore,
     pub(super) now: Timestamp,
+    pub(super) clocks: Clocks,
     pub(super) manifests: Manifests,
     engine: Engine,
     alarm: Option<Timestamp>,
@@ -74,11 +79,20 @@ fn new_engine() -> Engine {
 }
 
 impl Driver {
-    pub(super) fn new() -> Result<Self, PipelineError> {
+    pub(super) fn new(now: Timestamp) -> Result<Self, PipelineError> {
         let (store, manifests, alarm, validated, expansions) = Default::default();
-        let (now, engine, token) = (Timestamp(1), new_engine(), Digest([9; 32]));
-        let mut driver =
-            Self { store, now, manifests, engine, alarm, validated, expansions, is_changed: false };
+        let (clocks, engine, token) = (Clocks::new(now), new_engine(), Digest([9; 32]));
+        let mut driver = Self {
+            store,
+            now,
+            clocks,
+            manifests,
+            engine,
+            alarm,
+            validated,
+            expansions,
+            is_changed: false,
+        };
         let expires_at = now.plus(Span::hours(1));
         driver.send(Command::Invite(Invite {
             group: None,
@@ -118,6 +132,8 @@ impl Driver {
 
     /// Loses all state that is not in the store.
     pub(super) fn restart(&mut self) -> Result<(), PipelineError> {
+        let has_open_jobs = !self.store.jobs_open(1)?.is_empty();
+        self.now = self.clocks.restart(has_open_jobs.then_some(self.now));
         (self.engine, self.alarm) = (new_engine(), None);
         (self.validated, self.expansions) = Default::default();
         let effects = self.engine.recover(&self.store, self.now)?;
@@ -152,6 +168,17 @@ impl Driver {
             invariant::check(&self.store)?;
         }
         Ok(())
+    }
+
+    /// Announces deletions, as the sweeper does. Returns whether it would delete a job.
+    pub(super) fn sweep(&mut self, keep: Retention, grace: Span) -> Result<bool, PipelineError> {
+        let ids = (1..=self.store.last_ids()?.job).map(JobId);
+        let jobs = ids.map(|id| self.job(id)).collect::<Result<Vec<_>, _>>()?;
+        for (job, action) in keep.plan_in_uptime(&jobs, &self.clocks.uptime, grace, self.now) {
+            let Action::Announce(at) = action else { return Ok(true) };
+            self.send(Command::MarkExpiry(job, ExpiryMark::Announced(at)))?;
+        }
+        Ok(false)
     }
 
     pub(super) fn job(&self, id: JobId) -> Result<Job, StoreError> {

@@ -2,6 +2,7 @@
 
 use manyhands_core::api::reply::Reply;
 use manyhands_core::base::id::{HostId, UnitId};
+use manyhands_core::base::time::Span;
 use manyhands_core::job::manifest::ManifestError;
 use manyhands_core::job::stage::{ExpandError, LinkError};
 use manyhands_core::store::StoreError;
@@ -27,6 +28,9 @@ pub enum PipelineError {
     /// An honest host has an invalid result.
     #[error("the honest host {0} was penalised")]
     Penalised(HostId),
+    /// Retention deleted the workflow too early or too late, this long after its end.
+    #[error("the workflow was kept for {0}")]
+    Kept(Span),
     /// The store violates an invariant.
     #[error(transparent)]
     Invariant(#[from] Violation),

@@ -9,7 +9,7 @@ use manyhands_core::api::reply::{LeaseGrant, Reply};
 use manyhands_core::base::id::{HostId, JobId, UnitId};
 use manyhands_core::base::key::{Key, Signature};
 use manyhands_core::base::limits::PAGE_MAX;
-use manyhands_core::base::time::Span;
+use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::job::Job;
 use manyhands_core::job::manifest::dependency::{InputsHasher, PathsHasher};
@@ -42,6 +42,8 @@ pub(super) struct Faults {
     lies: f64,
     /// The chance that an honest host is offline.
     offline: f64,
+    /// The chance that the coordinator's system time is set.
+    clock_jump: f64,
 }
 
 impl Faults {
@@ -58,12 +60,19 @@ impl Faults {
             restart: maybe(0.5, 0.1),
             lies: maybe(0.8, 0.4),
             offline: maybe(0.8, 0.95),
+            clock_jump: 0.0,
         }
+    }
+
+    /// Jumps of the clock, and restarts.
+    pub(super) fn of_clock(rng: &mut SimRng) -> Self {
+        let (clock_jump, restart) = (rng.fraction() / 4.0, rng.fraction() / 20.0);
+        Self { clock_jump, restart, late: 0.5, ..Self::default() }
     }
 }
 
 pub(super) struct Grid {
-    driver: Driver,
+    pub(super) driver: Driver,
     rng: SimRng,
     /// The colluders, then the honest hosts.
     hosts: Vec<HostId>,
@@ -76,7 +85,11 @@ pub(super) struct Grid {
 
 impl Grid {
     pub(super) fn new(rng: SimRng) -> Result<Self, PipelineError> {
-        let mut driver = Driver::new()?;
+        Self::starting_at(Timestamp(1), rng)
+    }
+
+    pub(super) fn starting_at(now: Timestamp, rng: SimRng) -> Result<Self, PipelineError> {
+        let mut driver = Driver::new(now)?;
         let mut hosts = Vec::new();
         for number in (1..).take(LIARS + HONEST_HOSTS) {
             let [isa, os, version] = ["x86_64", "linux", "1"].map(str::to_owned);
@@ -120,7 +133,10 @@ impl Grid {
 
     /// Simulates a minute.
     pub(super) fn tick(&mut self, faults: Faults) -> Result<(), PipelineError> {
-        self.driver.now = self.driver.now.plus(Span::minutes(1));
+        if faults.clock_jump > 0.0 && self.rng.happens(faults.clock_jump) {
+            self.driver.clocks.jump(&mut self.rng);
+        }
+        self.driver.now = self.driver.clocks.advance(Span::minutes(1));
         if self.rng.happens(faults.restart) {
             self.driver.restart()?;
         }

@@ -36,6 +36,7 @@ impl Invocation {
             work: 1_000,
             ignored_seed: seed.is_none(),
             had_enough_memory: true,
+            file_bytes_peak: Some(0),
             ..Usage::default()
         };
         let mut outputs = match args[0].as_str() {

@@ -147,6 +147,7 @@ impl Study {
                     output,
                     items: Items::Files,
                     is_optional: self.arguments[0][1].is_multiple_of(2),
+                    has_natural_order: true,
                 });
                 let mut control = read(0, "part-*");
                 (control.dependency.is_control, control.dependency.path) = (true, None);

@@ -4,7 +4,7 @@
 #define threads manyhands_threads
 
 OURS int pthread_cancel(pthread_t id) {
-    struct thread *thread = (struct thread *)id;
+    struct thread *thread = thread_of(id);
     threads.exit = pthread_exit;
     thread->is_cancelled = true;
     return 0;

@@ -76,13 +76,13 @@ OURS int pthread_create(pthread_t *restrict into, const pthread_attr_t *restrict
     thread->is_detached = detach == PTHREAD_CREATE_DETACHED;
     if (attributes != NULL) thread->stack_bytes = manyhands_requested_stack_bytes(attributes);
     manyhands_enqueue(thread);
-    *into = (pthread_t)thread;
+    *into = id_of(thread);
     if (thread->is_detached || &manyhands_can_wait == NULL) manyhands_run(thread);
     return 0;
 }
 
 OURS int pthread_detach(pthread_t id) {
-    struct thread *thread = (struct thread *)id;
+    struct thread *thread = thread_of(id);
     if (thread->is_detached) return EINVAL;
     thread->is_detached = true;
     if (thread->state == THREAD_ENDED) free(thread);
@@ -101,7 +101,7 @@ static bool has_ended(const struct wait *wait) {
 }
 
 OURS int pthread_timedjoin_np(pthread_t id, void **result, const struct timespec *abstime) {
-    struct thread *thread = (struct thread *)id;
+    struct thread *thread = thread_of(id);
     if (thread == threads.current) return EDEADLK;
     if (thread->is_detached || !is_valid_time(abstime)) return EINVAL;
     int error = manyhands_wait((struct wait){.call = "pthread_join",

@@ -15,6 +15,7 @@
 #include <time.h>
 
 #include "../clocks.h"
+#include "../identity.h"
 #include "../ours.h"
 #include "fiber.h"
 
@@ -106,6 +107,16 @@ static inline bool is_clock(clockid_t clock) {
 
 static inline bool is_valid_time(const struct timespec *time) {
     return time == NULL || (time->tv_nsec >= 0 && time->tv_nsec < SECOND);
+}
+
+/* Programs seed generators from a thread's id, so it differs between units. The odd mask keeps it
+ * from being 0. */
+static inline uintptr_t id_mask(void) { return 2 * (uintptr_t)manyhands_process_id() + 1; }
+static inline pthread_t id_of(struct thread *thread) {
+    return (pthread_t)((uintptr_t)thread ^ id_mask());
+}
+static inline struct thread *thread_of(pthread_t id) {
+    return (struct thread *)((uintptr_t)id ^ id_mask());
 }
 
 /* Ends the thread if a wait returned ECANCELED. */

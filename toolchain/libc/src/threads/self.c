@@ -6,7 +6,7 @@
 
 #define threads manyhands_threads
 
-OURS pthread_t pthread_self(void) { return (pthread_t)threads.current; }
+OURS pthread_t pthread_self(void) { return id_of(threads.current); }
 OURS int (pthread_equal)(pthread_t one, pthread_t other) { return one == other; }
 
 OURS int pthread_kill(pthread_t thread, int number) {

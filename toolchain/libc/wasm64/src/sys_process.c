@@ -6,6 +6,7 @@
 
 #include "clocks.h"
 #include "descriptors.h"
+#include "identity.h"
 #include "system_calls.h"
 
 static bool is_clock(int clock) {
@@ -40,9 +41,13 @@ long manyhands_sys_getrandom(void *into, unsigned long size) {
 }
 
 long manyhands_sys_uname(void *names) {
-    *(struct utsname *)names = (struct utsname){"Linux", "localhost", "6.1.0", "#1", "wasm64"};
+    struct utsname *into = names;
+    *into = (struct utsname){"Linux", "", "6.1.0", "#1", "wasm64"};
+    manyhands_host_name(into->nodename);
     return 0;
 }
+
+long manyhands_sys_getpid(void) { return manyhands_process_id(); }
 
 long manyhands_sys_thread_number(void) { return thread_number(); }
 

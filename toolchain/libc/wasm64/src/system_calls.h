@@ -5,7 +5,8 @@
 #ifndef SYSTEM_CALLS_H
 #define SYSTEM_CALLS_H
 
-enum { MANYHANDS_PROCESS_ID = 42 };
+/* The owner of musl's locks. Programs do not see it. */
+enum { MANYHANDS_LOCK_OWNER = 42 };
 
 /* sys_descriptors.c */
 long manyhands_sys_readv(int fd, const void *parts, long count);
@@ -50,6 +51,7 @@ long manyhands_sys_clock_gettime(int clock, void *time);
 long manyhands_sys_clock_getres(int clock, void *time);
 long manyhands_sys_getrandom(void *into, unsigned long size);
 long manyhands_sys_uname(void *names);
+long manyhands_sys_getpid(void);
 long manyhands_sys_thread_number(void);
 long manyhands_sys_exit(int status);
 /* Reports the call, and returns -ENOSYS. */

@@ -53,6 +53,7 @@ pub(super) async fn fetch(io: &Io, digest: Digest, bytes: u64) -> Result<Bytes, 
 pub(super) async fn upload(io: &Io, blob: &Blob) -> Result<(), Failure> {
     let size = blob.content.len();
     let head = v1::PutHead {
+        offset: None,
         confidential: false,
         digest: blob.digest.0.to_vec().into(),
         size_bytes: size as u64,

@@ -22,6 +22,7 @@ struct Cursor {
     job: Job,
     /// The next index to read, or `None` at the end.
     from: Option<u32>,
+    include_withdrawn: bool,
     page: vec::IntoIter<v1::UnitOutputs>,
 }
 
@@ -30,8 +31,10 @@ pub(super) fn stream(
     shared: Arc<Shared>,
     job: Job,
     from: u32,
+    include_withdrawn: bool,
 ) -> impl Stream<Item = Result<v1::UnitOutputs, Status>> {
-    let cursor = Cursor { shared, job, from: Some(from), page: Vec::new().into_iter() };
+    let cursor =
+        Cursor { shared, job, from: Some(from), include_withdrawn, page: Vec::new().into_iter() };
     stream::try_unfold(cursor, next)
 }
 
@@ -50,40 +53,41 @@ async fn next(mut cursor: Cursor) -> Result<Option<(v1::UnitOutputs, Cursor)>, S
         let last = units.last().map(|unit| unit.id.index);
         cursor.from =
             last.filter(|_| units.len() == PAGE_SIZE).and_then(|last| last.checked_add(1));
-        let page = units.iter().filter_map(|unit| message(&cursor.job, links.as_deref(), unit));
+        let is_wanted = |unit: &&WorkUnit| cursor.include_withdrawn || !is_withdrawn(unit);
+        let page = units.iter().filter(is_wanted);
+        let page = page.filter_map(|unit| message(&cursor.job, links.as_deref(), unit));
         cursor.page = page.collect::<Vec<_>>().into_iter();
     }
 }
 
-/// Returns `None` if the unit has no outcome.
+/// Whether any result that the unit has is an earlier one, which no longer holds.
+fn is_withdrawn(unit: &WorkUnit) -> bool {
+    (unit.state == UnitState::Open || unit.is_waiting()) && !unit.is_restoring()
+}
+
+/// Returns `None` if the unit has no outcome, and had none before.
 fn message(job: &Job, links: Option<&Links>, unit: &WorkUnit) -> Option<v1::UnitOutputs> {
     let id = unit.id;
-    match &unit.state {
-        UnitState::Validated { .. } | UnitState::Done { .. } => {
-            let mut outputs = unit.canonical()?.outputs().to_vec();
-            // Damaged inline data is omitted. The client then requests the blob, and learns that it
-            // is lost.
-            let damaged = outputs.iter_mut().filter(|output| output.check().is_err());
-            damaged.for_each(|output| output.inline = None);
-            let names = outputs.iter().map(|output| output.name.clone());
-            let is_temporary = job.workflow.temporary_outputs(links, id.index);
-            let temporary = names
-                .filter(|name| is_temporary(name) || unit.discarded().contains(name))
-                .collect();
-            let mut message = convert::canonical(id, outputs);
-            if let Some(End::Canonical(canonical)) = &mut message.end {
-                canonical.temporary = temporary;
-            }
-            Some(message)
-        }
+    let result = match &unit.state {
+        UnitState::Validated { .. } | UnitState::Done { .. } => unit.canonical()?,
+        UnitState::Blocked | UnitState::Released | UnitState::Open => unit.earlier_result()?,
         UnitState::Failed { reason } => {
             let end = Some(End::Failed(reason.to_string()));
-            Some(v1::UnitOutputs { unit: id.index, end })
+            return Some(v1::UnitOutputs { unit: id.index, end });
         }
-        UnitState::Blocked
-        | UnitState::Released
-        | UnitState::Open
-        | UnitState::Cancelled
-        | UnitState::Skipped { .. } => None,
+        UnitState::Cancelled | UnitState::Skipped { .. } => return None,
+    };
+    let mut outputs = result.outputs().to_vec();
+    // Damaged inline data is omitted. The client then asks for the blob, and learns of the loss.
+    let damaged = outputs.iter_mut().filter(|output| output.check().is_err());
+    damaged.for_each(|output| output.inline = None);
+    let names = outputs.iter().map(|output| output.name.clone());
+    let is_temporary = job.workflow.temporary_outputs(links, id.index);
+    let temporary =
+        names.filter(|name| is_temporary(name) || unit.discarded().contains(name)).collect();
+    let mut message = convert::canonical(id, outputs);
+    if let Some(End::Canonical(canonical)) = &mut message.end {
+        (canonical.temporary, canonical.is_withdrawn) = (temporary, is_withdrawn(unit));
     }
+    Some(message)
 }

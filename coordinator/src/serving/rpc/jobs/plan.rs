@@ -18,7 +18,7 @@ use manyhands_site::{UploadedJob, UploadedStage};
 use tonic::Status;
 
 use super::submit::{self, Submission, UNSIGNED};
-use super::{index, versions, workflow};
+use super::{index, quota, versions, workflow};
 use crate::serving::rpc::access::Access;
 use crate::shared::{Shared, status};
 
@@ -86,17 +86,34 @@ async fn submit(
     let named = request.sources.iter().chain(&request.extends).copied().map(JobId);
     let named = by.own_jobs(shared, named.collect()).await?;
     let (stages, missing) = load(shared, by, &request, submissions).await?;
-    if !missing.is_empty() {
-        let missing = submit::missing_reply(&missing).missing;
-        return Ok(v1::SubmitPlanReply { missing, ..Default::default() });
-    }
-    check_restrictions(&stages, &named)?;
+    let blobs = quota::blobs(&stages);
+    let submitting = submit_loaded(shared, by, &request, stages, (&named, &missing));
+    submitting.await.inspect_err(|error| quota::free_if_refused(shared, blobs, error))
+}
+
+/// `named` has the jobs that the request names, and `missing` the blobs that it lacks.
+async fn submit_loaded(
+    shared: &Shared,
+    by: &Access,
+    request: &v1::SubmitPlanRequest,
+    stages: Vec<Submit>,
+    (named, missing): (&[Job], &[Digest]),
+) -> Result<v1::SubmitPlanReply, Status> {
+    check_restrictions(&stages, named)?;
     let name = match stages.as_slice() {
         [only] if only.manifest.plan().is_none() => only.manifest.draft().name.clone(),
         _ => request.name.clone(),
     };
     let lookup = move |store: &_| Versions::load(store, &name, &stages).map(|it| (it, stages));
-    let (found, stages) = shared.read(move |store| lookup(store)).await?;
+    let (found, mut stages) = shared.read(move |store| lookup(store)).await?;
+    let too_many_stages = match request.dry_run {
+        true => None,
+        false => quota::check(shared, &stages, &found, request.replace).await?,
+    };
+    if !missing.is_empty() {
+        let missing = submit::missing_reply(missing).missing;
+        return Ok(v1::SubmitPlanReply { missing, ..Default::default() });
+    }
     let mut reply = v1::SubmitPlanReply {
         existed: found.same.is_some(),
         running: found.running.iter().map(|job| job.id.0).collect(),
@@ -109,15 +126,24 @@ async fn submit(
     if !request.fresh {
         update_index(shared, &found, &stages).await?;
     }
+    if let Some(source) = request.extends.filter(|_| !is_plain(request, &stages)) {
+        index::adopt(shared, shared.job(JobId(source)).await?, &mut stages).await?;
+    }
     if request.dry_run {
         reply.stages = preview(shared, stages).await?;
         reply.job = found.same.map_or(0, |job| job.id.0);
         return Ok(reply);
     }
-    let plan = Plan { by, request: &request, found: &found };
+    let plan = Plan { by, request, found: &found, too_many_stages };
     (reply.job, reply.stages) = plan.create(shared, stages).await?;
     shared.stage_deferred.notify_one();
     Ok(reply)
+}
+
+/// Whether the submission is a job of independent units, from a file without stages.
+fn is_plain(request: &v1::SubmitPlanRequest, stages: &[Submit]) -> bool {
+    let [Submit { manifest, .. }] = stages else { return false };
+    manifest.draft().name == request.name && manifest.dependencies().is_empty()
 }
 
 /// The engine checks this too, but not in a dry run, and only after it has created earlier stages.
@@ -158,6 +184,7 @@ async fn load(
             optional: stage.optional.clone(),
             temporary: stage.temporary.clone(),
             is_read: false,
+            adopted_seed: None,
         };
         stages.push(Submit { options, ..submit });
     }
@@ -209,6 +236,8 @@ struct Plan<'a> {
     by: &'a Access,
     request: &'a v1::SubmitPlanRequest,
     found: &'a Versions,
+    /// Replaces the engine's refusal of a stage for the quota of open jobs.
+    too_many_stages: Option<Status>,
 }
 
 impl Plan<'_> {
@@ -245,11 +274,9 @@ impl Plan<'_> {
         stages: Vec<Submit>,
         submitted: &mut Vec<v1::SubmitReply>,
     ) -> Result<JobId, Status> {
-        let Self { by, request, found } = *self;
+        let Self { by, request, found, .. } = *self;
         let is_deferred = stages.iter().any(|it| it.manifest.plan().is_some());
-        let is_plain = stages.len() == 1
-            && stages[0].manifest.draft().name == request.name
-            && stages[0].manifest.dependencies().is_empty();
+        let is_plain = is_plain(request, &stages);
         // A workflow of an earlier release keeps the number of its newest stage.
         let has_header =
             found.same.as_ref().map_or(stages.len() > 1 || is_deferred, |it| it.is_header());
@@ -257,7 +284,8 @@ impl Plan<'_> {
         for mut stage in stages {
             stage.options.sources.extend(members.iter().map(|(id, _)| *id));
             let temporary = stage.options.temporary.clone();
-            let reply = submit::create(shared, stage, request.extends.map(JobId)).await?;
+            let source = request.extends.filter(|_| is_plain).map(JobId);
+            let reply = submit::create(shared, stage, source).await?;
             members.push((JobId(reply.job), temporary));
             submitted.push(reply);
         }
@@ -279,7 +307,8 @@ impl Plan<'_> {
     ) -> Status {
         let created: Vec<JobId> =
             submitted.iter().filter(|it| !it.existed).map(|it| JobId(it.job)).collect();
-        let mut message = status.message().to_owned();
+        let explained = self.too_many_stages.as_ref().filter(|it| it.code() == status.code());
+        let mut message = explained.unwrap_or(&status).message().to_owned();
         if versions::roll_back(shared, self.by, &created).await.is_err() {
             message += "; some stages are running: submit again to add the others";
         }

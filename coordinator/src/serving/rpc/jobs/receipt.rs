@@ -3,6 +3,7 @@
 //! This reads every unit, page by page on the reader's thread, so commands never wait for it and
 //! other queries run in between. Memory use grows only with the number of hosts.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -50,7 +51,7 @@ async fn document(shared: &Shared, id: JobId) -> Result<Bytes, Status> {
         let before = shared.job(id).await?;
         let (survey, gaps) = survey(shared, &before).await?;
         let hosts = hosts(shared, &survey).await?;
-        let summary = summary(shared, id).await?;
+        let summary = summary(shared, id, &survey, &hosts).await?;
         // An open job's receipt is provisional. An ended job must not change while it is read.
         if before.is_ended() && shared.job(id).await? != before {
             continue;
@@ -63,11 +64,19 @@ async fn document(shared: &Shared, id: JobId) -> Result<Bytes, Status> {
     Err(Status::unavailable("the job changed while its receipt was being written: try again later"))
 }
 
-async fn summary(shared: &Shared, id: JobId) -> Result<String, Status> {
-    match shared.query(Query::Receipt(id)).await? {
-        Answer::Receipt(receipt) => Ok(receipt.to_string()),
-        _ => Err(unexpected_reply()),
-    }
+async fn summary(
+    shared: &Shared,
+    id: JobId,
+    survey: &Survey,
+    hosts: &[(Host, HostVerdicts)],
+) -> Result<String, Status> {
+    let Answer::Receipt(mut receipt) = shared.query(Query::Receipt(id)).await? else {
+        return Err(unexpected_reply());
+    };
+    receipt.quorum = survey.achieved_quorum(receipt.quorum);
+    let owners: BTreeSet<_> = hosts.iter().map(|(_, votes)| votes.volunteer).collect();
+    receipt.volunteers = receipt.volunteers.min(owners.len());
+    Ok(receipt.to_string())
 }
 
 /// The optional inputs that a job's units ran without.
@@ -82,17 +91,22 @@ async fn survey(shared: &Shared, job: &Job) -> Result<(Survey, Gaps), Status> {
     let id = job.id;
     let mut survey = Survey::new(job.units_total);
     let mut from = 0;
-    let mut gaps = Gaps::default();
+    let (mut gaps, mut hosts) = (Gaps::default(), BTreeMap::new());
     loop {
         let page = shared.read(move |store| {
             let page = store.units(id, from, PAGE_MAX)?;
-            page.iter().for_each(|unit| survey.add(unit));
+            for id in page.iter().flat_map(|unit| &unit.replicas).map(|replica| replica.host) {
+                if !hosts.contains_key(&id) {
+                    hosts.extend(store.host(id)?.map(|host| (id, host)));
+                }
+            }
+            page.iter().for_each(|unit| survey.add_with_hosts(unit, &hosts));
             let last = page.last().filter(|_| page.len() == PAGE_MAX);
             let next = last.and_then(|unit| unit.id.index.checked_add(1));
-            Ok((survey, query::gaps(store, id, &page)?, next))
+            Ok((survey, hosts, query::gaps(store, id, &page)?, next))
         });
         let (found, next);
-        (survey, found, next) = page.await?;
+        (survey, hosts, found, next) = page.await?;
         gaps.total += found.len() as u64;
         gaps.listed.extend(found.into_iter().take(GAPS_MAX - gaps.listed.len()).map(Into::into));
         match next {
@@ -113,6 +127,10 @@ async fn hosts(shared: &Shared, survey: &Survey) -> Result<Vec<(Host, HostVerdic
         let page = page.to_vec();
         let rows = shared.read(move |store| {
             let host = |(id, votes): (HostId, HostVerdicts)| match store.host(id)? {
+                Some(host) if host.has_merged_owner() => {
+                    let volunteer = host.owner();
+                    Ok((host, HostVerdicts { volunteer, ..votes }))
+                }
                 Some(host) => Ok((host, votes)),
                 None => Err(StoreError::Missing { what: format!("host {id}") }),
             };

@@ -17,7 +17,7 @@ use manyhands_proto::identity::PublicKey;
 use manyhands_proto::{convert, v1};
 use tonic::Status;
 
-use super::{reuse, view};
+use super::{quota, reuse, view};
 use crate::auth::engine_key;
 use crate::serving::rpc::access::Access;
 use crate::serving::rpc::blob_access::{self, Readers};
@@ -53,7 +53,9 @@ pub(super) async fn submit(
         return Ok(missing_reply(&missing));
     }
     submission.store_secret(shared, &submit.manifest).await?;
-    create(shared, submit, options.source).await
+    let blobs = quota::blobs(std::slice::from_ref(&submit));
+    let created = create(shared, submit, options.source).await;
+    created.inspect_err(|error| quota::free_if_refused(shared, blobs, error))
 }
 
 /// A submission whose submitter has been authenticated.
@@ -145,7 +147,12 @@ pub(super) async fn create(
     source: Option<JobId>,
 ) -> Result<v1::SubmitReply, Status> {
     let blobs = [manifest_blobs(&submit.manifest), vec![submit.digest]].concat();
-    let restricted = Readers::load(shared, blobs).await?.into_restricted();
+    let restricted = Readers::load(shared, blobs.clone()).await?.into_restricted();
+    // The sweeper may have ended their grace period since they were checked.
+    let store = shared.blobs.clone();
+    if !run_blocking(move || store.missing(&blobs)).await?.is_empty() {
+        return Err(Status::unavailable("an uploaded file was removed meanwhile; submit again"));
+    }
     let is_confidential = submit.manifest.restrictions().resolve().is_confidential;
     let reply = match source {
         Some(source) => reuse::extend(shared, submit, source).await?,

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use manyhands_core::api::command::Command;
-use manyhands_core::base::id::JobId;
+use manyhands_core::base::id::{JobId, UnitId};
 use manyhands_core::base::time::Timestamp;
-use manyhands_core::internal::{ForecastCommand, ForecastReply, HostListReply};
+use manyhands_core::internal::{ForecastCommand, ForecastReply, HostListReply, WaitForHosts};
 use manyhands_core::job::{Job, JobState};
 use manyhands_core::query::{self, Answer, Disputes, Subject};
-use manyhands_core::schedule::forecast::Forecast;
+use manyhands_core::schedule::forecast::{Forecast, Wait};
 use manyhands_core::store::{Store, StoreError};
 use manyhands_proto::v1;
 use tokio::time::{Instant, timeout_at};
@@ -108,14 +108,12 @@ async fn timely_forecast(
 
 fn convert(shared: &Shared, job: Job, Forecast { left, range, waits }: Forecast) -> v1::Job {
     let outage = shared.outage_message().filter(|_| job.state == JobState::Open);
+    let (left, range) = if outage.is_some() { (None, None) } else { (left, range) };
     let waits_for = outage.or_else(|| waits.map(|wait| wait.to_string())).unwrap_or_default();
-    let keep = shared.config.keep;
-    let grace = shared.config.keep_grace;
-    let kept_until = keep.kept_until(&job, grace, clock::engine::now());
     let left_ms = left.map(|left| left.0);
-    let kept_until_ms = kept_until.map(|at| at.0);
+    let kept_until_ms = shared.expiry(&job).0.map(|at| at.0);
     let warnings = warnings(shared, [&job]);
-    let awaits_fetch = keep.awaits_fetch(&job);
+    let awaits_fetch = shared.config.keep.awaits_fetch(&job);
     let (left_min_ms, left_max_ms) = range.map(|(min, max)| (min.0, max.0)).unzip();
     v1::Job {
         left_ms,
@@ -129,30 +127,50 @@ fn convert(shared: &Shared, job: Job, Forecast { left, range, waits }: Forecast)
     }
 }
 
-/// Warnings about damaged files, expiring results and exhausted upload budgets.
+/// Warnings about withdrawn results, damaged files, expiring results and exhausted upload budgets.
 pub(super) fn warnings<'a>(
     shared: &Shared,
     jobs: impl IntoIterator<Item = &'a Job>,
 ) -> Vec<String> {
-    let config = &shared.config;
     let mut all = Vec::new();
     for job in jobs {
-        let expiry = config.keep.warning(job, config.keep_grace, clock::engine::now());
+        let expiry = shared.expiry(job).1;
         let budget = shared.uploads.warning().filter(|_| job.state == JobState::Open);
-        for warning in shared.repairs.warning(job.id, None).into_iter().chain(expiry).chain(budget)
-        {
+        let others = shared.repairs.warning(job.id, None).into_iter().chain(expiry).chain(budget);
+        for warning in job.withdrawal_warnings().chain(others) {
             all.extend((!all.contains(&warning)).then_some(warning));
         }
     }
     all
 }
 
+/// Warnings about a unit's damaged files or withdrawn result.
+pub(super) async fn unit_warnings(shared: &Shared, id: UnitId) -> Result<Vec<String>, Status> {
+    let (job, unit) = (shared.job(id.job).await?, shared.read(move |store| store.unit(id)).await?);
+    let is_withdrawn =
+        unit.is_some_and(|it| it.canonical().is_none() && it.earlier_result().is_some());
+    let withdrawals = job.withdrawal_warnings().filter(|_| is_withdrawn);
+    Ok(withdrawals.chain(shared.repairs.warning(id.job, Some(id.index))).collect())
+}
+
 /// Only the engine can make a forecast, since it knows which hosts are connected.
 pub(super) async fn forecast(shared: &Shared, id: JobId) -> Result<Forecast, Status> {
     match shared.execute(ForecastCommand(id)).await? {
-        ForecastReply(forecast) => Ok(forecast),
+        ForecastReply(forecast)
+            if forecast.waits.as_ref().is_some_and(is_independent_of_uploads) =>
+        {
+            Ok(forecast)
+        }
+        ForecastReply(forecast) => {
+            let wait = shared.upload_waits.of_job(&shared.reader, id).await?;
+            Ok(wait.map_or(forecast, Forecast::from))
+        }
         _ => Err(unexpected_reply()),
     }
+}
+
+fn is_independent_of_uploads(wait: &Wait) -> bool {
+    !matches!(wait, WaitForHosts { .. } | Wait::HostErrors { .. })
 }
 
 /// Explains why a job, unit or host is not making progress.

@@ -29,10 +29,10 @@ use super::reports::{Batch, Credit, Validated};
 use super::sent_leases::SentLeases;
 use super::session::{Caller, CommandResult, Outbound, OwnerChannel, Purpose, Session};
 use super::{claims, hello, leases, reports};
-use crate::auth::AccessError;
+use crate::auth::{AccessError, engine_key};
 use crate::engine::EngineError;
 use crate::serving::rpc::types::check_length;
-use crate::shared::{BlobRequest, Shared, notices_for, status, unexpected_reply};
+use crate::shared::{BlobRequest, Shared, UploadWait, notices_for, status, unexpected_reply};
 
 /// With this many commands in flight, the stream is not read further.
 const IN_FLIGHT_MAX: usize = 8;
@@ -89,6 +89,9 @@ pub(super) async fn serve(
     if session.owner.is_controlled && !superseded.is_cancelled() {
         Box::pin(session.store_status(v1::RemoteStatus::default())).await;
     }
+    if !superseded.is_cancelled() {
+        session.set_data_limited(false);
+    }
     drop(session);
     if !superseded.is_cancelled() {
         // This fails only if the engine is stopping, which discards all presence anyway.
@@ -98,6 +101,14 @@ pub(super) async fn serve(
 }
 
 impl Session {
+    fn set_data_limited(&self, is_limited: bool) {
+        let (waits, key) = (&self.shared.upload_waits, engine_key(self.key));
+        match is_limited {
+            true => waits.set(key, UploadWait::DataLimit),
+            false => waits.clear(&key, |wait| *wait == UploadWait::DataLimit),
+        }
+    }
+
     async fn run(&mut self, mut inbound: Inbound) -> Result<(), Status> {
         let draining = self.shared.draining.clone();
         let superseded = self.connection.superseded.clone();
@@ -190,6 +201,7 @@ impl Session {
         match message.message {
             Some(In::Want(want)) => {
                 self.availability = convert::outlook(want.outlook).map_err(status::wire)?;
+                self.set_data_limited(want.is_data_limited);
                 if let Some(slots) = want.slots {
                     self.set_slots(slots).await?;
                 }

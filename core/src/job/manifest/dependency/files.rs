@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use super::{AxisMatch, Dependencies, Dependency, Predecessor};
+use crate::base::natural::natural_cmp;
 use crate::job::manifest::axis::{positions, texts};
 use crate::job::manifest::output_pattern::{self, STDOUT};
 use crate::job::manifest::parameters::{self, Parameters};
@@ -80,6 +81,15 @@ impl Wanted<'_> {
         }
     }
 
+    /// The wanted ones among a predecessor's `outputs`, in the order in which the unit gets them.
+    pub fn select<T>(&self, outputs: impl IntoIterator<Item = T>, name: fn(&T) -> &str) -> Vec<T> {
+        let mut wanted: Vec<T> = outputs.into_iter().filter(|it| self.matches(name(it))).collect();
+        if self.dependencies.has_natural_order {
+            wanted.sort_by(|a, b| natural_cmp(name(a), name(b)));
+        }
+        wanted
+    }
+
     /// The path at which the unit gets the output `name`; `None` for the standard input.
     #[must_use]
     pub fn path(&self, name: &str) -> Option<String> {
@@ -89,16 +99,17 @@ impl Wanted<'_> {
             let template = Template::parse(path).ok().filter(|it| it.axes().count() > 0);
             return Some(match template {
                 _ if !dependency.gathers() => path.clone(),
-                Some(template) => template.fill(&dependencies.parameters(input)),
+                Some(template) => without_colons(template.fill(&dependencies.parameters(input))),
                 None => self.numbered(path, name),
             });
         }
-        let filled = dependencies.fill(path, input);
-        if dependency.gathers() && filled == *path {
-            return Some(self.numbered(path, name));
-        }
+        let filled = match dependencies.fill(path, input).into_owned() {
+            filled if !dependency.gathers() => filled,
+            filled if filled == *path => return Some(self.numbered(path, name)),
+            filled => without_colons(filled),
+        };
         if !self.is_pattern() {
-            return Some(filled.into_owned());
+            return Some(filled);
         }
         let folder = output_pattern::folder(&self.output);
         let below = name.strip_prefix(folder).unwrap_or(name).trim_start_matches('/');
@@ -120,4 +131,9 @@ impl Wanted<'_> {
         let digits = count.saturating_sub(1).to_string().len();
         format!("{path}/{number:0digits$}/{name}")
     }
+}
+
+/// A path cannot have a colon, but a value such as the interval `chr1:1-100` can.
+fn without_colons(path: String) -> String {
+    if path.contains(':') { path.replace(':', "_") } else { path }
 }

@@ -13,6 +13,8 @@ pub struct Dependencies {
     pub(super) axes: Option<Vec<Axis>>,
     pub(super) list: Vec<Dependency>,
     pub(super) edges: Vec<Edges>,
+    /// Whether the outputs that match a pattern are in their natural order.
+    pub(in crate::job::manifest) has_natural_order: bool,
 }
 
 /// A unit whose outputs another unit reads through one dependency.
@@ -57,7 +59,8 @@ impl Dependencies {
             Reader { lengths: &lengths, axes: axes.unwrap_or_default(), joined_values: 0 };
         let edges = list.iter().map(|it| Edges::new(&mut reader, &it.origin));
         let edges = edges.collect::<Result<_, _>>()?;
-        let this = Self { edges, lengths, axes: axes.map(<[_]>::to_vec), list };
+        let axes = axes.map(<[_]>::to_vec);
+        let this = Self { edges, lengths, axes, list, has_natural_order: false };
         check_sizes(&this)?;
         Ok(this)
     }

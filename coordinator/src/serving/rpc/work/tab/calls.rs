@@ -80,7 +80,7 @@ impl Calls {
                     is_tab: true,
                     is_confidential: false,
                 };
-                Upload::begin(&self.shared, uploader, digest, size_bytes).await?
+                Upload::begin(&self.shared, uploader, digest, size_bytes, None).await?
             }
             None => return Err(Status::aborted("the upload was interrupted: start it again")),
         };

@@ -79,8 +79,8 @@ SYSCALL_INLINE __syscall_cp(long n, long a, long b, long c, long d, long e, long
     case SYS_clock_getres: return manyhands_sys_clock_getres(a, P(b));
     case SYS_getrandom: return manyhands_sys_getrandom(P(a), b);
     case SYS_uname: return manyhands_sys_uname(P(a));
-    case SYS_getpid: return MANYHANDS_PROCESS_ID;
-    case SYS_gettid: return MANYHANDS_PROCESS_ID + manyhands_sys_thread_number();
+    case SYS_getpid: return manyhands_sys_getpid();
+    case SYS_gettid: return manyhands_sys_getpid() + manyhands_sys_thread_number();
     case SYS_exit:
     case SYS_exit_group: return manyhands_sys_exit(a);
     /* SCHED_FIFO and SCHED_RR have priorities. */

@@ -2,4 +2,4 @@
 #include "pthread_impl.h"
 
 struct pthread __only_thread = {
-    .self = &__only_thread, .tid = MANYHANDS_PROCESS_ID, .locale = &libc.global_locale};
+    .self = &__only_thread, .tid = MANYHANDS_LOCK_OWNER, .locale = &libc.global_locale};
