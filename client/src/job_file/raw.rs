@@ -9,10 +9,10 @@ use toml::Spanned;
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawJob {
-    /// Selects the file's defaults. Default: 1.
-    pub(super) edition: Option<Spanned<u32>>,
     /// The job's display name.
     pub(super) name: Spanned<String>,
+    /// Selects the file's defaults. Default: 1.
+    pub(super) edition: Option<Spanned<u32>>,
     pub(super) description: Option<Spanned<String>>,
     /// The path of the WebAssembly module, relative to the job file.
     #[serde(default = "missing_module")]

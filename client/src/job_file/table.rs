@@ -154,8 +154,9 @@ fn parse(text: &str, usage: Usage<'_>) -> Parsed {
         return Ok((table, warnings));
     }
     let with_comments = find_header(&candidates, |header| {
-        let (table, warnings) = parse_from(header, usage)?;
-        let lines = comments::strip(header).1.into_iter().take(warning::SHOWN_MAX);
+        let ((table, mut warnings), lines) = (parse_from(header, usage)?, comments::strip(header).1);
+        warnings.retain(|it| !matches!(it.kind, Kind::Marked(_)) || !lines.contains(&it.line));
+        let lines = lines.into_iter().take(warning::SHOWN_MAX);
         let kept = lines.map(|line| Warning { line, kind: Kind::CommentKept });
         Ok((table, kept.chain(warnings).collect()))
     });
@@ -297,6 +298,7 @@ impl Rows {
         let (cells, mut warnings) =
             number::normalise(&self.cells, &self.columns, &self.lines, separator);
         let table = Table::new(self.columns, cells)?;
+        warnings.extend(warning::marked_cell(&table, &self.lines));
         warnings.extend(warning::empty_groups(&table, &self.lines, usage.groups));
         warnings.extend(warning::suspicious_rows(&table, &self.lines));
         Ok((table, warnings))
@@ -391,9 +393,12 @@ mod tests {
     fn second_edition_skips_comments_but_not_a_marked_header() {
         for (placeholders, text, columns, rows, warnings) in [
             ("a b", "#b,a\na,b\nx,y\n", "a|b", 1, 0),
-            ("a b", "## made by\n#a,b\nx,y\n#z,w\n", "a|b", 1, 2),
+            ("a b", "## made by\n#a,b\nx,y\n#z,w\n", "a|b", 1, 1),
             ("a b", "#,a,b\n1,x,y\n", "#|a|b", 1, 0),
             ("a b", "a,b\n\"x\n#\",y\n", "a|b", 1, 0),
+            ("a b", "a,b\nx,y\n\"#z\",w\n", "a|b", 2, 1),
+            ("a b", "a,b\nx,y\nz,#w\n", "a|b", 2, 1),
+            ("a b", "a,b\nx,#f00\nz,#00f\n", "a|b", 2, 0),
             ("", "# Monday, by Anna\na,b\nx,y\n", "a|b", 1, 1),
             ("", "#a,b\nx,y\n", "a|b", 1, 0),
             ("", "# a b\n1 2\n3 4\n", "a|b", 2, 0),

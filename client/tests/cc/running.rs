@@ -145,7 +145,8 @@ pub(crate) fn time_budget_ends_after_the_same_work() -> Result<(), String> {
     );
     folder.manyhands("cc a.c");
     let [small, plain, large] = [("100", true), ("100", false), ("1000000", true)].map(|it| {
-        check(&folder, &format!("clock = 'work'\nargs = ['{}']\ncheckpoint = {}", it.0, it.1))
+        let keys = format!("args = ['{}']\ncheckpoint = {}", it.0, it.1);
+        check(&folder, &format!("clock = 'work'\nseed = 1\n{keys}"))
     });
     assert_eq!(small["printed"], plain["printed"]);
     for (batch, report) in [(100, small), (1_000_000, large)] {

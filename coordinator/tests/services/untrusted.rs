@@ -67,6 +67,7 @@ async fn new_tabs_share_the_daily_budgets() {
         .await;
         let mut scientist = grid.scientist().await;
         let job = scientist.submit(&manifest("large", 10)).await.job;
+        let _enough_for_a_quorum = [grid.host().await, grid.host().await];
         for (from, expected) in [(0, 3), (100, 0)] {
             let mut tab = Tab::open(&grid).await;
             tab.lease().await;

@@ -57,6 +57,8 @@ pub(super) enum Kind {
     EmptyRow,
     /// The row starts with `#`, in a file of the first edition.
     CommentKept,
+    /// A cell starts with `#`, unlike most in its column, but the line does not.
+    Marked(String),
     /// This is the first of so many comments.
     CommentsSkipped(usize),
     /// A column that stages group by, and the number of its empty cells. This row has the first.
@@ -80,6 +82,7 @@ impl Display for Warning {
             Kind::EmptyCell(column) => write!(f, "the number in column `{column}` is missing")?,
             Kind::Summary(cell) => write!(f, "`{cell}` looks like a summary of the rows above")?,
             Kind::EmptyRow => write!(f, "this row has no values")?,
+            Kind::Marked(cell) => write!(f, "`{cell}` looks commented out")?,
             Kind::CommentKept => {
                 return write!(
                     f,
@@ -153,6 +156,21 @@ pub(super) fn suspicious_rows(table: &Table, lines: &[u64]) -> Vec<Warning> {
     warnings.dedup_by_key(|warning| warning.line);
     warnings.truncate(SHOWN_MAX);
     warnings
+}
+
+/// Warns about the first cell that is commented out in quotes, or outside the first column.
+pub(super) fn marked_cell(table: &Table, lines: &[u64]) -> Option<Warning> {
+    let is_marked = |cell: &str| cell.starts_with('#') && !is_missing(cell);
+    let mut counts = vec![0; table.columns().len()];
+    let mut marked = Vec::new();
+    for (row, line) in (0..).zip(lines) {
+        for (column, cell) in table.row(row).enumerate().filter(|(_, cell)| is_marked(cell)) {
+            marked.extend((counts[column] == 0).then_some((column, *line, cell)));
+            counts[column] += 1;
+        }
+    }
+    let (_, line, cell) = marked.into_iter().find(|it| 2 * counts[it.0] <= lines.len())?;
+    Some(Warning { line, kind: Kind::Marked(cell.to_owned()) })
 }
 
 /// Warns about each of the columns in `groups` that has empty cells.
@@ -231,6 +249,7 @@ mod tests {
             }
             Kind::EmptyRow
             | Kind::CommentKept
+| Kind::Marked(_)
             | Kind::CommentsSkipped(_)
             | Kind::EmptyGroup(..)
             | Kind::TitleSkipped
