@@ -154,7 +154,8 @@ fn parse(text: &str, usage: Usage<'_>) -> Parsed {
         return Ok((table, warnings));
     }
     let with_comments = find_header(&candidates, |header| {
-        let ((table, mut warnings), lines) = (parse_from(header, usage)?, comments::strip(header).1);
+        let ((table, mut warnings), lines) =
+            (parse_from(header, usage)?, comments::strip(header).1);
         warnings.retain(|it| !matches!(it.kind, Kind::Marked(_)) || !lines.contains(&it.line));
         let lines = lines.into_iter().take(warning::SHOWN_MAX);
         let kept = lines.map(|line| Warning { line, kind: Kind::CommentKept });

@@ -24,6 +24,10 @@ pub use super::Inconsistent;
 use super::{DocumentError, hex, sign};
 use crate::identity::{Context, Identity};
 
+/// A receipt may claim less than the job's quorum only with this among its assumptions.
+const LOWERED_QUORUM: &str =
+    "the job asked for a higher quorum, but accounts were merged or hosts caught after they voted";
+
 /// The context in which a receipt of the default layout is signed.
 pub const RECEIPT_SIGNATURE: Context = Context::new("manyhands receipt v2");
 
@@ -267,8 +271,12 @@ impl Receipt {
         let confidence = job.policy.confidence;
         let outcome = confidence.map(|confidence| survey.reached(confidence));
         let policy = Policy { quorum: survey.achieved_quorum(job.policy.quorum), ..job.policy };
-        let Assurance { quorum, claim, assumptions } = Assurance::new(&policy, outcome.as_ref());
+        let Assurance { quorum, claim, mut assumptions } =
+            Assurance::new(&policy, outcome.as_ref());
         let quorum = survey.achieved_quorum(quorum);
+        if quorum < Assurance::new(&job.policy, outcome.as_ref()).quorum {
+            assumptions.push(LOWERED_QUORUM.to_owned());
+        }
         let audits = outcome.as_ref().map(AuditFacts::from);
         let confirming =
             || hosts.iter().filter(|(host, votes)| !host.is_suspended() && votes.valid > 0);

@@ -249,7 +249,7 @@ mod tests {
             }
             Kind::EmptyRow
             | Kind::CommentKept
-| Kind::Marked(_)
+            | Kind::Marked(_)
             | Kind::CommentsSkipped(_)
             | Kind::EmptyGroup(..)
             | Kind::TitleSkipped

@@ -125,6 +125,10 @@ fn host(id: u64, state: HostState) -> Host {
 
 /// A receipt for two units: one with two agreeing replicas, and one on which two of three agree.
 fn receipt() -> Receipt {
+    receipt_of(&job())
+}
+
+fn receipt_of(job: &Job) -> Receipt {
     use Verdict::{Invalid, Valid};
     let unit = |index: u32, replicas| WorkUnit {
         replicas,
@@ -143,7 +147,7 @@ fn receipt() -> Receipt {
         .zip(states)
         .map(|((id, votes), state)| (host(id.0, state), *votes))
         .collect();
-    Receipt::new(&job(), &survey, &hosts, "a line".to_owned(), Timestamp(1_700_000_000_010))
+    Receipt::new(job, &survey, &hosts, "a line".to_owned(), Timestamp(1_700_000_000_010))
 }
 
 /// A receipt of layout 1, exactly as an earlier release signed it.
@@ -306,4 +310,14 @@ fn reused_results_are_listed_and_checked() {
     ] {
         assert!(open(receipt().with_reused(reused.clone())).is_err(), "{reused:?}");
     }
+}
+
+#[test]
+fn receipt_claims_only_the_quorum_that_holds() {
+    let mut job = job();
+    job.policy.quorum = 3;
+    let signed = receipt_of(&job).sign(&coordinator()).unwrap();
+    let assurance = Receipt::open(&signed).unwrap().body.assurance;
+    assert!(assurance.quorum == 2 && assurance.claim.starts_with("2 different"), "{assurance:?}");
+    assert!(assurance.assumptions.iter().any(|it| it == LOWERED_QUORUM));
 }

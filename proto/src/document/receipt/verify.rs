@@ -9,8 +9,8 @@ use serde_json::Value;
 
 use super::{
     ACTIVE, DEPENDENT_DOCUMENT, DEPENDENT_SIGNATURE, DOCUMENT, DisputeFacts, HostFacts,
-    PIPELINE_DOCUMENT, PIPELINE_SIGNATURE, RECEIPT_SIGNATURE, REUSE_DOCUMENT, REUSE_SIGNATURE,
-    Receipt, SUSPENDED, Share, V1_DOCUMENT, V1_SIGNATURE,
+    LOWERED_QUORUM, PIPELINE_DOCUMENT, PIPELINE_SIGNATURE, RECEIPT_SIGNATURE, REUSE_DOCUMENT,
+    REUSE_SIGNATURE, Receipt, SUSPENDED, Share, V1_DOCUMENT, V1_SIGNATURE,
 };
 use crate::document::{
     DOCUMENT_BYTES_MAX, DocumentError, Inconsistent, Signed, canonical, content_error, verify,
@@ -122,10 +122,11 @@ fn check_assurance(receipt: &Receipt) -> Result<(), Inconsistent> {
             audits.audited <= audits.accepted() && audits.accepted() <= receipt.units.total;
         ensure(is_subset, "its audit counts are impossible for the job's number of units")?;
     }
-    // Accounts may have been merged, or hosts caught, after they voted.
     let least = receipt.agreeing.iter().map(|bucket| bucket.copies).min();
     let claimed = receipt.assurance.quorum;
-    let is_lowered = claimed < quorum && least == Some(claimed.into());
+    let is_lowered = claimed < quorum
+        && least == Some(claimed.into())
+        && receipt.assurance.assumptions.iter().any(|it| it == LOWERED_QUORUM);
     ensure(claimed == quorum || is_lowered, "it claims a quorum other than the job's")?;
     let has_quorum = |bucket: &Share| bucket.copies >= claimed.into();
     ensure(receipt.agreeing.iter().all(has_quorum), "a unit has too few agreeing results")
