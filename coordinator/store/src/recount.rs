@@ -109,7 +109,7 @@ mod tests {
         });
         store.apply(units.chain([Write::PutJob(Box::new(job.clone()))]).collect()).unwrap();
         let later_formats = "drop table result; drop table volunteer;
-            drop table blob_reader; drop table recipient;
+            drop table blob_reader; drop table recipient; drop table uptime;
             create table volunteer (id integer primary key, name text, joined_at integer)";
         store.connection.execute_batch(later_formats).unwrap();
         store.connection.pragma_update(None, "user_version", 15).unwrap();
