@@ -23,6 +23,9 @@ use crate::clock;
 /// A session that lasts this long resets the backoff.
 const STABLE_AFTER: Span = Span::minutes(1);
 
+/// So does one that transfers this much, since a line that drops often still delivers a large file.
+const PROGRESS_BYTES_MIN: u64 = 1 << 20;
+
 /// Limits on a retry delay that the coordinator requests.
 const PUSHBACK_MIN: Span = Span::seconds(1);
 const PUSHBACK_MAX: Span = Span::hours(24);
@@ -34,15 +37,16 @@ pub(crate) async fn run(mut dialer: Dialer, events: mpsc::Sender<LinkEvent>) {
     let mut search_schedule = SearchSchedule::default();
     let mut enrolled = false;
     loop {
-        let started_at = Instant::now();
+        let (started_at, bytes_before) = (Instant::now(), dialer.cache.transferred_bytes());
         let Err(error) = session::run(&mut dialer, &mut enrolled, &mut retry, &events).await else {
             return;
         };
-        dialer.attached.send_replace(None);
+        let has_progressed = dialer.attached.send_replace(None).is_some()
+            && dialer.cache.transferred_bytes().saturating_sub(bytes_before) >= PROGRESS_BYTES_MIN;
         if error.is_unknown_host() {
             enrolled = false;
         }
-        if started_at.elapsed() >= clock::duration(STABLE_AFTER) {
+        if has_progressed || started_at.elapsed() >= clock::duration(STABLE_AFTER) {
             retry.worked();
             search_schedule = SearchSchedule::default();
         }

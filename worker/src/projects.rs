@@ -160,6 +160,7 @@ impl OpenProject {
             copied_from,
             capabilities: capabilities.clone(),
             attached,
+            cache: cache.clone(),
         };
         let parts = ProjectParts {
             invite: invite.clone(),

@@ -24,6 +24,8 @@ pub(super) struct Shared {
     download_locks: Mutex<BTreeMap<Name, Arc<AsyncMutex<()>>>>,
     /// Blob bytes uploaded or downloaded directly since the counter was last taken.
     pub(super) transferred_bytes: AtomicU64,
+    /// The transferred bytes that have been taken for the governor.
+    pub(super) taken_bytes: AtomicU64,
     /// Total bytes downloaded directly from the coordinator.
     pub(super) direct_bytes: AtomicU64,
     /// `None` if peer sharing is off.
@@ -42,9 +44,19 @@ pub(crate) struct Pin {
 
 impl Shared {
     pub(super) fn new(root: PathBuf, index: Index, swarm: Option<Swarm>) -> Self {
-        let (download_locks, transferred_bytes, direct_bytes, written_bytes) = Default::default();
+        let (download_locks, transferred_bytes, taken_bytes, direct_bytes, written_bytes) =
+            Default::default();
         let index = Mutex::new(index);
-        Self { root, index, download_locks, transferred_bytes, direct_bytes, swarm, written_bytes }
+        Self {
+            root,
+            index,
+            download_locks,
+            transferred_bytes,
+            taken_bytes,
+            direct_bytes,
+            swarm,
+            written_bytes,
+        }
     }
 
     /// The lock that allows only one download of a blob at a time.

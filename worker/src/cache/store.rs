@@ -37,7 +37,18 @@ impl Cache {
     /// Returns the blob bytes sent and received since the last call.
     pub(crate) fn take_transferred_bytes(&self) -> u64 {
         let swarm_bytes = self.shared.swarm.as_ref().map_or(0, Swarm::take_transferred_bytes);
-        self.shared.transferred_bytes.swap(0, Ordering::Relaxed).saturating_add(swarm_bytes)
+        let bytes =
+            self.shared.transferred_bytes.swap(0, Ordering::Relaxed).saturating_add(swarm_bytes);
+        self.shared.taken_bytes.fetch_add(bytes, Ordering::Relaxed);
+        bytes
+    }
+
+    /// Total blob bytes sent and received. The swarm's count once they have been taken.
+    pub(crate) fn transferred_bytes(&self) -> u64 {
+        let Shared { taken_bytes, transferred_bytes, .. } = &*self.shared;
+        taken_bytes
+            .load(Ordering::Relaxed)
+            .saturating_add(transferred_bytes.load(Ordering::Relaxed))
     }
 
     /// Total bytes downloaded directly from the coordinator, outside a swarm.

@@ -95,8 +95,8 @@ async fn put(channel: &Channel, pin: &Pin, mut file: fs::File) -> Result<(), Sta
 
 fn status_error(status: Status) -> UploadError {
     match (is_transient(status.code()), std::error::Error::source(&status)) {
-        (true, Some(_connection)) => UploadError::Interrupted,
+        (_, Some(_connection)) => UploadError::Interrupted,
         (true, None) => UploadError::Postponed(Box::new(status)),
-        (false, _) => UploadError::Refused(Box::new(status)),
+        (false, None) => UploadError::Refused(Box::new(status)),
     }
 }

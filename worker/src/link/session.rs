@@ -20,7 +20,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Status, Streaming};
 
 use super::finder::{Connected, Finder};
-use crate::cache::Origin;
+use crate::cache::{Cache, Origin};
 
 /// Capacity of the outgoing queue. The agent holds back further messages.
 const OUTGOING_MAX: usize = 16;
@@ -88,6 +88,8 @@ pub(crate) struct Dialer {
     pub(crate) capabilities: v1::Capabilities,
     /// Publishes the channel while a stream is open.
     pub(crate) attached: watch::Sender<Option<Channel>>,
+    /// Shows whether transfers have made progress.
+    pub(crate) cache: Cache,
 }
 
 /// Why a session ended.
