@@ -161,12 +161,6 @@ impl Host {
         self.belongs_to(other.volunteer) || other.belongs_to(self.volunteer)
     }
 
-    /// Whether its owner was merged from several volunteers.
-    #[must_use]
-    pub fn has_merged_owner(&self) -> bool {
-        self.linked.as_ref().is_some_and(|it| it.volunteers.len() > 1)
-    }
-
     /// Whether it is suspended permanently.
     pub(crate) fn is_banned(&self) -> bool {
         matches!(self.state, HostState::Suspended { until: None, .. })

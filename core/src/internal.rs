@@ -7,6 +7,7 @@ mod constants;
 mod engine;
 mod membership;
 mod replicates;
+mod results;
 mod retention;
 mod rows;
 mod store;

@@ -94,17 +94,11 @@ pub enum OverBudget {
 #[derive(Clone, Copy, Debug)]
 pub struct Charge {
     sender: UntrustedHost,
-    bytes: u64,
+    pub(crate) bytes: u64,
     is_spare: bool,
 }
 
 impl Charge {
-    /// The part of the charge beyond these bytes.
-    #[must_use]
-    pub fn without(self, bytes: u64) -> Self {
-        Self { bytes: self.bytes.saturating_sub(bytes), ..self }
-    }
-
     /// Whether the daily budgets apply. A worker on a private network probably belongs to the
     /// operator, so uploads within its leases are exempt.
     fn is_daily(self) -> bool {

@@ -2,7 +2,11 @@
 //!
 //! It gives the usual terms to released names that cannot be changed.
 
+use chacha20::cipher::StreamCipherSeek as _;
+use manyhands_core::job::private::InputKey;
+
 use crate::document::receipt::{AuditFacts, HostFacts};
+use crate::private::Cipher;
 use crate::slot::v1::Run;
 use crate::v1::Scientist;
 
@@ -79,3 +83,13 @@ impl WireAdminRole {
 
 /// A smaller blob is uploaded from its start after an interruption.
 pub const RESUMABLE_BYTES_MIN: u64 = 1 << 20;
+
+impl Cipher {
+    /// Starts at `offset` in the blob that `key` belongs to.
+    #[must_use]
+    pub fn at(key: &InputKey, offset: u64) -> Self {
+        let mut cipher = Self::new(key);
+        cipher.0.seek(offset);
+        cipher
+    }
+}

@@ -6,25 +6,17 @@
 use std::fmt;
 
 use chacha20::ChaCha20Legacy;
-use chacha20::cipher::{KeyIvInit as _, StreamCipher as _, StreamCipherSeek as _};
+use chacha20::cipher::{KeyIvInit as _, StreamCipher as _};
 use manyhands_core::job::private::InputKey;
 
 /// Encrypts or decrypts one blob sequentially, in chunks of any size.
-pub struct Cipher(ChaCha20Legacy);
+pub struct Cipher(pub(crate) ChaCha20Legacy);
 
 impl Cipher {
     /// Starts at the beginning of the blob that `key` belongs to.
     #[must_use]
     pub fn new(key: &InputKey) -> Self {
         Self(ChaCha20Legacy::new(&key.0.into(), &[0; 8].into()))
-    }
-
-    /// Starts at `offset` in the blob that `key` belongs to.
-    #[must_use]
-    pub fn at(key: &InputKey, offset: u64) -> Self {
-        let mut cipher = Self::new(key);
-        cipher.0.seek(offset);
-        cipher
     }
 
     /// Encrypts or decrypts the next bytes in place.

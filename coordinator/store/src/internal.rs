@@ -11,7 +11,8 @@ use manyhands_core::store::{Store, StoreError};
 
 pub use self::confidential::Recipient;
 use crate::codec::unsigned;
-use crate::postgres::Outage;
+use crate::postgres::schema::MIGRATIONS;
+use crate::postgres::{Outage, Postgres};
 use crate::sql::Queries as _;
 use crate::store::SqlStore;
 
@@ -38,4 +39,15 @@ impl SqlStore {
 impl Outage {
     /// A statement timed out.
     pub const TIMEOUT: Self = Self::Silent;
+}
+
+impl Postgres {
+    /// Whether the database has run all migrations.
+    ///
+    /// # Errors
+    ///
+    /// As [`format`](Self::format).
+    pub fn is_current(&self) -> Result<bool, StoreError> {
+        Ok(self.format()? == MIGRATIONS.len() as u64)
+    }
 }

@@ -8,7 +8,7 @@ mod connection;
 mod error;
 pub mod lease;
 mod runtime;
-mod schema;
+pub(crate) mod schema;
 mod server;
 mod session;
 mod tls;

@@ -50,6 +50,12 @@ impl TrustRecord {
 }
 
 impl Host {
+    /// Whether its owner was merged from several volunteers.
+    #[must_use]
+    pub fn has_merged_owner(&self) -> bool {
+        self.linked.as_ref().is_some_and(|it| it.volunteers.len() > 1)
+    }
+
     /// A copy of the host's trust record.
     pub fn trust(&self) -> TrustRecord {
         self.standing

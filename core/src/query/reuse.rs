@@ -178,7 +178,7 @@ fn fits_limits(unit: &WorkUnit, source: &Job, job: &Job) -> bool {
 #[derive(Debug)]
 pub struct Indexer {
     job: Job,
-    manifest: Manifest,
+    pub(crate) manifest: Manifest,
     /// The next unit to read; `None` after the last.
     next: Option<u32>,
     entries: Vec<IndexEntry>,
@@ -192,13 +192,6 @@ impl Indexer {
             job.reuse = ReuseState::new(&manifest, &job.submitter);
         }
         Self { job, manifest, next: Some(0), entries: Vec::new() }
-    }
-
-    /// Indexes the results of a job without a seed under an
-    /// [adopted](ReuseState::adopted_seed) one.
-    #[must_use]
-    pub fn with_adopted_seed(self, seed: Option<u64>) -> Self {
-        Self { manifest: self.manifest.with_adopted_seed(seed), ..self }
     }
 
     /// Whether all commands have been returned.

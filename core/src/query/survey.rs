@@ -69,12 +69,10 @@ impl Survey {
 
     /// Adds a stored unit. Units must be added in index order.
     pub fn add(&mut self, unit: &WorkUnit) {
-        self.add_with_hosts(unit, &BTreeMap::new());
+        self.count(unit, &BTreeMap::new());
     }
 
-    /// Like [`add`](Self::add), given the current rows of the unit's hosts. Merged accounts then
-    /// count as one volunteer, and hosts that were caught since as none.
-    pub fn add_with_hosts(&mut self, unit: &WorkUnit, hosts: &BTreeMap<HostId, Host>) {
+    pub(crate) fn count(&mut self, unit: &WorkUnit, hosts: &BTreeMap<HostId, Host>) {
         self.counts.waiting = self.counts.waiting.saturating_sub(1);
         *match &unit.state {
             UnitState::Blocked | UnitState::Released => &mut self.counts.waiting,
@@ -135,13 +133,6 @@ impl Survey {
         let verdicts = self.verdicts_mut().entry(replica.host).or_insert(empty);
         let counter = if is_valid { &mut verdicts.valid } else { &mut verdicts.invalid };
         *counter = counter.saturating_add(1);
-    }
-
-    /// The number of different volunteers that agree on every result, up to the job's `quorum`.
-    #[must_use]
-    pub fn achieved_quorum(&self, quorum: u8) -> u8 {
-        let least = self.agreeing.keys().next().and_then(|least| u8::try_from(*least).ok());
-        least.map_or(quorum, |least| least.min(quorum))
     }
 
     /// The error bound that the audits achieved for the requested confidence.

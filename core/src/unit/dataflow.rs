@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use crate::base::digest::Digest;
-use crate::unit::replica::{Output, Replica, ReplicaState, Verdict};
+use crate::unit::replica::{Output, Replica, ReplicaState};
 use crate::unit::results::STDOUT;
 use crate::unit::{Dataflow, Trigger, UnitState, WorkUnit};
 
@@ -84,19 +84,6 @@ impl WorkUnit {
     /// Forgets that result, once the unit has ended again or its inputs have changed.
     pub(crate) fn forget_previous_result(&mut self) {
         self.edit_dataflow(|it| (it.previous, it.restoration) = (None, None));
-    }
-
-    /// The last result of a unit that has been opened again.
-    #[must_use]
-    pub fn earlier_result(&self) -> Option<&Replica> {
-        let is_valid = |it: &&Replica| it.verdict() == Some(Verdict::Valid);
-        let inline = |it: &&Replica| it.outputs().iter().filter(|it| it.inline.is_some()).count();
-        self.previous().or_else(|| {
-            let mut earlier = self.replicas.iter().take(self.first.into()).filter(is_valid);
-            let last = earlier.next_back().filter(|it| it.app_error().is_none())?;
-            // Only the replica that was canonical has the inline outputs.
-            earlier.filter(|it| it.class() == last.class()).chain([last]).max_by_key(inline)
-        })
     }
 
     /// Removes a reused result with its replicas. The unit is then open.

@@ -5,12 +5,6 @@ use crate::unit::replica::{Replica, ReplicaState, Verdict};
 use crate::unit::{Restoration, UnitState, WorkUnit};
 
 impl WorkUnit {
-    /// Whether it is being recomputed, while its [previous](Self::previous) result still holds.
-    #[must_use]
-    pub fn is_restoring(&self) -> bool {
-        matches!(self.restoration(), Some(Restoration::Running { .. }))
-    }
-
     /// Whether its removed or lost outputs cannot be recomputed.
     pub(crate) fn is_irreproducible(&self) -> bool {
         matches!(self.restoration(), Some(Restoration::Failed | Restoration::LacksInput))

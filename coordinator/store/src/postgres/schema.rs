@@ -7,7 +7,7 @@ use crate::sql::{Queries as _, Result, Sql};
 use crate::transfer::{self, Table};
 
 /// Append only: a database's format is the number of migrations that it has run.
-const MIGRATIONS: [fn(&Postgres) -> Result<()>; 7] = [
+pub(crate) const MIGRATIONS: [fn(&Postgres) -> Result<()>; 7] = [
     |database| database.execute_batch(include_str!("../../migrations/postgres/0001_start.sql")),
     recount::repair_jobs,
     |database| database.execute_batch(include_str!("../../migrations/postgres/0003_keys.sql")),
@@ -61,15 +61,6 @@ impl Postgres {
             )));
         }
         Ok(format)
-    }
-
-    /// Whether the database has run all migrations.
-    ///
-    /// # Errors
-    ///
-    /// As [`format`](Self::format).
-    pub fn is_current(&self) -> Result<bool> {
-        Ok(self.format()? == MIGRATIONS.len() as u64)
     }
 
     /// The engine's tables in the format that this database has.

@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 
 use super::{AxisMatch, Dependencies, Dependency, Predecessor};
-use crate::base::natural::natural_cmp;
 use crate::job::manifest::axis::{positions, texts};
 use crate::job::manifest::output_pattern::{self, STDOUT};
 use crate::job::manifest::parameters::{self, Parameters};
@@ -12,7 +11,7 @@ use crate::job::manifest::template::Template;
 /// What a unit reads from one predecessor.
 #[derive(Clone, Debug)]
 pub struct Wanted<'a> {
-    dependencies: &'a Dependencies,
+    pub(crate) dependencies: &'a Dependencies,
     input: Predecessor,
     /// The dependency.
     pub dependency: &'a Dependency,
@@ -79,15 +78,6 @@ impl Wanted<'_> {
             true => name != STDOUT && output_pattern::matches(&self.output, name),
             false => name == self.output,
         }
-    }
-
-    /// The wanted ones among a predecessor's `outputs`, in the order in which the unit gets them.
-    pub fn select<T>(&self, outputs: impl IntoIterator<Item = T>, name: fn(&T) -> &str) -> Vec<T> {
-        let mut wanted: Vec<T> = outputs.into_iter().filter(|it| self.matches(name(it))).collect();
-        if self.dependencies.has_natural_order {
-            wanted.sort_by(|a, b| natural_cmp(name(a), name(b)));
-        }
-        wanted
     }
 
     /// The path at which the unit gets the output `name`; `None` for the standard input.

@@ -14,7 +14,7 @@ pub struct Dependencies {
     pub(super) list: Vec<Dependency>,
     pub(super) edges: Vec<Edges>,
     /// Whether the outputs that match a pattern are in their natural order.
-    pub(in crate::job::manifest) has_natural_order: bool,
+    pub(crate) has_natural_order: bool,
 }
 
 /// A unit whose outputs another unit reads through one dependency.
