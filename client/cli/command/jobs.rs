@@ -109,6 +109,10 @@ impl Jobs {
         let rows: Vec<Vec<String>> = jobs.iter().filter(is_listed).map(row).collect();
         let headers = ["JOB", "NAME", "STATE", "UNITS", "FAILED", "IN FLIGHT", "DISPUTES", "LEFT"];
         context.terminal.table(&headers, &rows)?;
+        let open = jobs.iter().filter(is_listed).filter(|job| !has_ended(job));
+        for warning in open.flat_map(|job| &job.warnings).collect::<BTreeSet<_>>() {
+            context.terminal.note(&format!("warning: {}", plain(warning)));
+        }
         if let Some((until, job)) = next_deletion(&jobs) {
             context.terminal.note(&format!(
                 "job {job} and its results will be deleted {}; download them with `manyhands fetch \

@@ -36,6 +36,7 @@ mod private;
 mod probation;
 mod projects;
 mod released;
+mod reopening;
 mod resumption;
 mod scientists;
 mod screenshots;

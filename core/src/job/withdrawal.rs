@@ -73,6 +73,13 @@ impl Withdrawals {
         self.0 & cause.bit() != 0
     }
 
+    /// Whether any results were withdrawn. Some causes leave them in place.
+    #[must_use]
+    pub fn has_reopened(self) -> bool {
+        let kept = WithdrawalCause::UncheckedMerge.bit() | WithdrawalCause::Irreproducible.bit();
+        self.0 & !kept != 0
+    }
+
     /// One sentence for each cause.
     pub(crate) fn warnings(self, job: JobId, is_ended: bool) -> impl Iterator<Item = String> {
         let causes = WithdrawalCause::ALL.into_iter();

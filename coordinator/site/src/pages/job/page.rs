@@ -112,6 +112,8 @@ async fn summary(cx: &Context, job: &Job, stages: &[Job]) -> Result<Markup, Stat
         rows.extend(is_confidential.then(|| (cx.t("Visibility"), cx.t("confidential").to_owned())));
         rows.push((cx.t("Storage used"), Size(job.stored_bytes).to_string()));
         explanation = sentence(&cx.explain(About::Job(id.0)).await?);
+    } else if stages.iter().any(|stage| stage.withdrawals.has_reopened()) {
+        explanation = html! { p { (cx.t("Some results were withdrawn, to be computed again.")) } };
     }
     Ok(html! { (jobs::progress_bar(cx, job)) (explanation) (facts(&rows)) })
 }
