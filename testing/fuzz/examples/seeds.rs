@@ -157,7 +157,14 @@ fn artefact(name: &str) -> v1::Artefact {
 }
 
 fn stream() -> Result<(), Failure> {
-    let usage = v1::Usage { cpu_ms: 1, wall_ms: 2, memory_peak_bytes: 3, steps: 4, work: 5 };
+    let usage = v1::Usage {
+        cpu_ms: 1,
+        wall_ms: 2,
+        memory_peak_bytes: 3,
+        steps: 4,
+        work: 5,
+        ..Default::default()
+    };
     let outcomes = [
         ("success", report::Outcome::Success(v1::Success { outputs: vec![artefact("stdout")] })),
         (
