@@ -129,39 +129,47 @@ pub(super) fn read(path: &Path, usage: Usage<'_>) -> Parsed {
     parse(&decode(content)?, usage)
 }
 
-/// In the first edition, lines that start with `#` are rows if they can be.
 fn parse(text: &str, usage: Usage<'_>) -> Parsed {
     let candidates = header::scan(without_fence(text), usage.placeholders);
-    let without_comments = |candidates: &[Candidate<'_>]| {
-        find_header(candidates, |header| {
-            let (text, skipped) = comments::strip(header);
-            let (table, warnings) = parse_from(Candidate { text: &text, ..header }, usage)?;
-            let kind = Kind::CommentsSkipped(skipped.len());
-            let note = skipped.first().map(|line| Warning { line: *line, kind });
-            Ok((table, note.into_iter().chain(warnings).collect()))
-        })
+    let preferred = match usage.edition {
+        Edition::First => parse_comments_as_rows(&candidates, usage),
+        Edition::Second => parse_with_uncommented_header(&candidates, usage),
     };
-    if usage.edition == Edition::Second {
-        let uncommented = comments::uncommented(&candidates);
-        let Ok((table, mut warnings)) = without_comments(&uncommented) else {
-            return without_comments(&candidates);
-        };
-        // No placeholder confirms that the comment was not the header.
-        if uncommented[0].line > candidates[0].line && uncommented.iter().all(|it| it.matches == 0)
-        {
-            warnings.insert(0, Warning { line: uncommented[0].line, kind: Kind::TitleSkipped });
-        }
-        return Ok((table, warnings));
-    }
-    let with_comments = find_header(&candidates, |header| {
-        let ((table, mut warnings), lines) =
-            (parse_from(header, usage)?, comments::strip(header).1);
+    preferred.or_else(|_error| parse_without_comments(&candidates, usage))
+}
+
+/// Treats lines that start with `#` as rows, and warns of them.
+fn parse_comments_as_rows(candidates: &[Candidate<'_>], usage: Usage<'_>) -> Parsed {
+    find_header(candidates, |header| {
+        let (table, mut warnings) = parse_from(header, usage)?;
+        let (_, lines) = comments::strip(header);
         warnings.retain(|it| !matches!(it.kind, Kind::Marked(_)) || !lines.contains(&it.line));
         let lines = lines.into_iter().take(warning::SHOWN_MAX);
         let kept = lines.map(|line| Warning { line, kind: Kind::CommentKept });
         Ok((table, kept.chain(warnings).collect()))
-    });
-    with_comments.or_else(|_error| without_comments(&candidates))
+    })
+}
+
+/// Skips comments, and takes none of them for the header.
+fn parse_with_uncommented_header(candidates: &[Candidate<'_>], usage: Usage<'_>) -> Parsed {
+    let uncommented = comments::uncommented(candidates);
+    let (table, mut warnings) = parse_without_comments(&uncommented, usage)?;
+    // No placeholder confirms that the comment was not the header.
+    if uncommented[0].line > candidates[0].line && uncommented.iter().all(|it| it.matches == 0) {
+        warnings.insert(0, Warning { line: uncommented[0].line, kind: Kind::TitleSkipped });
+    }
+    Ok((table, warnings))
+}
+
+/// Skips the comments below the header.
+fn parse_without_comments(candidates: &[Candidate<'_>], usage: Usage<'_>) -> Parsed {
+    find_header(candidates, |header| {
+        let (text, skipped) = comments::strip(header);
+        let (table, warnings) = parse_from(Candidate { text: &text, ..header }, usage)?;
+        let kind = Kind::CommentsSkipped(skipped.len());
+        let note = skipped.first().map(|line| Warning { line: *line, kind });
+        Ok((table, note.into_iter().chain(warnings).collect()))
+    })
 }
 
 /// Parses the table from the candidate that is most likely to be its header.

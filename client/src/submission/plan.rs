@@ -8,10 +8,13 @@ use tonic::{Code, Status};
 use super::job::{SubmitError, is_confidential, signed_request, submit_reusing};
 use crate::job_file::{JobFile, Stage, Workflow};
 use crate::session::Session;
-use crate::upload::{self, Uploaded};
+use crate::upload::{self, LocalBlob, Uploaded};
 
 /// A submission with this many bytes of files is first sent without them.
 const CHECKED_FIRST_BYTES_MIN: u64 = 1 << 20;
+
+/// The options that a coordinator of an earlier release lacks.
+const NEW_OPTIONS: &str = "--fresh, --replace and --dry-run";
 
 /// How to submit a workflow.
 #[derive(Clone, Debug, Default)]
@@ -42,62 +45,97 @@ pub async fn submit_workflow(
     workflow: &Workflow,
     options: &Options,
 ) -> Result<(v1::SubmitPlanReply, Vec<Uploaded>), SubmitError> {
-    let (mut stages, mut confidential) = (Vec::new(), Vec::new());
-    for (number, Stage { job, temporary, .. }) in workflow.stages.iter().enumerate() {
-        confidential.push(is_confidential(session, &job.manifest).await?);
-        stages.push(submit_plan_request::Stage {
+    let mut uploads = Uploads::new(session, workflow).await?;
+    let request = request(identity, workflow, options);
+    let blobs = workflow.stages.iter().flat_map(|stage| &stage.job.blobs);
+    let is_large = blobs.map(|blob| blob.size_bytes).sum::<u64>() >= CHECKED_FIRST_BYTES_MIN;
+    // With the manifests alone, the coordinator can refuse the job before its files are uploaded.
+    if is_large || options.dry_run {
+        uploads.upload(|job, blob| blob.digest == job.digest).await?;
+        match send(session, request.clone()).await? {
+            Some(reply) if reply.missing.is_empty() => return Ok((reply, uploads.totals)),
+            None if options.dry_run => return Err(too_old(NEW_OPTIONS).into()),
+            Some(_) | None => {}
+        }
+    }
+    uploads.upload(|_, _| true).await?;
+    let reply = match send(session, request).await? {
+        Some(reply) => reply,
+        None => Box::pin(submit_separately(session, identity, workflow, options)).await?,
+    };
+    match reply.missing.len() {
+        0 => Ok((reply, uploads.totals)),
+        lost => Err(SubmitError::Lost(lost)),
+    }
+}
+
+fn request(identity: &Identity, workflow: &Workflow, options: &Options) -> v1::SubmitPlanRequest {
+    let stage =
+        |(number, Stage { job, temporary, .. }): (usize, &Stage)| submit_plan_request::Stage {
             submit: Some(signed_request(identity, job)),
             excludes_browsers: !job.manifest.allows_browsers(),
             temporary: temporary.clone(),
             optional: options.optional.get(number).cloned().unwrap_or_default(),
-        });
-    }
+        };
+    let stages = workflow.stages.iter().enumerate().map(stage).collect();
     let Options { fresh, replace, dry_run, reuse: extends, .. } = *options;
     let (name, sources) = (workflow.name.clone(), options.sources.clone());
-    let request = v1::SubmitPlanRequest { name, stages, sources, fresh, replace, dry_run, extends };
-    let mut uploads = vec![Uploaded::default(); workflow.stages.len()];
-    let blobs = workflow.stages.iter().flat_map(|stage| &stage.job.blobs);
-    let is_large = blobs.map(|blob| blob.size_bytes).sum::<u64>() >= CHECKED_FIRST_BYTES_MIN;
-    let mut lost = 0;
-    // With the manifests alone, the coordinator can refuse the job before its files are uploaded.
-    for manifests_only in [true, false] {
-        if manifests_only && !is_large && !dry_run {
-            continue;
+    v1::SubmitPlanRequest { name, stages, sources, fresh, replace, dry_run, extends }
+}
+
+/// Sends the request. Returns `None` if the coordinator is of a release without it.
+async fn send(
+    session: &Session,
+    request: v1::SubmitPlanRequest,
+) -> Result<Option<v1::SubmitPlanReply>, Status> {
+    let response = match session.plans().submit(request).await {
+        Err(status) if status.code() == Code::Unimplemented => return Ok(None),
+        response => response?,
+    };
+    let no_reply = || Status::unavailable("the coordinator sent no reply; submit again");
+    response.into_inner().message().await?.ok_or_else(no_reply).map(Some)
+}
+
+/// Uploads the blobs of a workflow's stages.
+struct Uploads<'a> {
+    session: &'a Session,
+    /// Each stage's job, and whether it is confidential.
+    jobs: Vec<(&'a JobFile, bool)>,
+    /// What each stage has uploaded so far.
+    totals: Vec<Uploaded>,
+}
+
+impl<'a> Uploads<'a> {
+    async fn new(session: &'a Session, workflow: &'a Workflow) -> Result<Self, SubmitError> {
+        let mut jobs = Vec::new();
+        for Stage { job, .. } in &workflow.stages {
+            jobs.push((job, is_confidential(session, &job.manifest).await?));
         }
-        for ((stage, sum), confidential) in
-            workflow.stages.iter().zip(&mut uploads).zip(&confidential)
-        {
-            let JobFile { blobs, digest, .. } = &stage.job;
-            let blobs = blobs.iter().filter(|blob| !manifests_only || blob.digest == *digest);
-            let (client, blobs) = (session.blobs(), Vec::from_iter(blobs.cloned()));
-            let new = upload::upload_via(&client, Some(session.transfers()), blobs, *confidential)
-                .await?;
-            let count = sum.blobs + new.blobs;
-            let total = if manifests_only && dry_run { 1 } else { stage.job.blobs.len() };
-            let (size_bytes, present) =
-                (sum.size_bytes + new.size_bytes, total.saturating_sub(count));
-            *sum = Uploaded { blobs: count, size_bytes, present };
-        }
-        let reply = match session.plans().submit(request.clone()).await {
-            Err(status) if status.code() == Code::Unimplemented && manifests_only && !dry_run => {
-                continue;
-            }
-            Err(status) if status.code() == Code::Unimplemented => {
-                Box::pin(submit_separately(session, identity, workflow, options)).await?
-            }
-            response => {
-                let reply = response?.into_inner().message().await?;
-                reply.ok_or_else(|| {
-                    Status::unavailable("the coordinator sent no reply; submit again")
-                })?
-            }
-        };
-        lost = reply.missing.len();
-        if lost == 0 {
-            return Ok((reply, uploads));
-        }
+        Ok(Self { session, totals: vec![Uploaded::default(); jobs.len()], jobs })
     }
-    Err(SubmitError::Lost(lost))
+
+    /// Uploads those of the selected blobs that the coordinator lacks.
+    async fn upload(
+        &mut self,
+        is_selected: fn(&JobFile, &LocalBlob) -> bool,
+    ) -> Result<(), SubmitError> {
+        let client = self.session.blobs();
+        for (&(job, is_confidential), total) in self.jobs.iter().zip(&mut self.totals) {
+            let blobs = Vec::from_iter(job.blobs.iter().filter(|it| is_selected(job, it)).cloned());
+            let transfers = Some(self.session.transfers());
+            let new = upload::upload_via(&client, transfers, blobs, is_confidential).await?;
+            total.blobs += new.blobs;
+            total.size_bytes += new.size_bytes;
+            total.present = job.blobs.len().saturating_sub(total.blobs);
+        }
+        Ok(())
+    }
+}
+
+fn too_old(feature: &str) -> Status {
+    let message =
+        format!("the coordinator is too old for {feature}; ask its operator to update it");
+    Status::failed_precondition(message)
 }
 
 /// Submits to a coordinator of an earlier release: each stage as a job, and then the workflow.
@@ -107,14 +145,9 @@ async fn submit_separately(
     workflow: &Workflow,
     options: &Options,
 ) -> Result<v1::SubmitPlanReply, SubmitError> {
-    let too_old = |what: &str| {
-        let message =
-            format!("the coordinator is too old for {what}; ask its operator to update it");
-        Status::failed_precondition(message)
-    };
     let is_new = |job: &JobFile| job.manifest.draft().app.profile >= profile::PIPELINE;
     let features = [
-        (options.fresh || options.replace || options.dry_run, "--fresh, --replace and --dry-run"),
+        (options.fresh || options.replace || options.dry_run, NEW_OPTIONS),
         (workflow.stages.iter().any(|stage| is_new(&stage.job)), "keys that need profile 6"),
     ];
     if let Some((_, feature)) = features.iter().find(|(is_used, _)| *is_used) {

@@ -380,17 +380,9 @@ async fn try_admit(engine: &EngineHandle, reader: &Reader, key: Key) -> Result<(
     }
     // The invite is used up immediately, so its token need not be random.
     let token = Digest::of(&[b"the operator's own invite", key.as_bytes().as_slice()].concat());
-    let role = invite::Role::Scientist;
-    let expires_at = Timestamp(u64::MAX);
-    engine
-        .call(Command::Invite(invite::Invite {
-            group: None,
-            token,
-            role,
-            uses_left: 1,
-            expires_at,
-        }))
-        .await?;
+    let (role, expires_at) = (invite::Role::Scientist, Timestamp(u64::MAX));
+    let invite = invite::Invite { token, role, group: None, uses_left: 1, expires_at };
+    engine.call(Command::Invite(invite)).await?;
     let name = "operator".to_owned();
     engine.call(Command::Admit(Admit { key, name, token })).await.map(drop)
 }

@@ -1,14 +1,32 @@
 //! Accessors for the worker's state machines.
 
+use crate::base::digest::Digest;
+use crate::base::id::JobId;
 use crate::base::time::Span;
 use crate::host::availability::AvailabilityForecast;
 use crate::swarm::Fault;
 use crate::worker::governor::tally::Exchanged;
-use crate::worker::protocol::{Conditions, Want, Welcome};
+use crate::worker::protocol::{Conditions, JobDescription, Want, Welcome};
 
 impl Conditions {
     pub(crate) fn availability(&self) -> AvailabilityForecast {
         self.outlook
+    }
+}
+
+impl JobDescription {
+    /// Describes a job without a submitter, for a driver that checks no signatures.
+    #[must_use]
+    pub fn unsigned(id: JobId, manifest: Digest) -> Self {
+        Self {
+            id,
+            manifest,
+            manifest_bytes: 0,
+            submitter: Vec::new(),
+            signature: Vec::new(),
+            submitter_name: String::new(),
+            is_confidential: false,
+        }
     }
 }
 

@@ -270,11 +270,12 @@ impl Receipt {
     ) -> Self {
         let confidence = job.policy.confidence;
         let outcome = confidence.map(|confidence| survey.reached(confidence));
-        let policy = Policy { quorum: survey.achieved_quorum(job.policy.quorum), ..job.policy };
-        let Assurance { quorum, claim, mut assumptions } =
-            Assurance::new(&policy, outcome.as_ref());
-        let quorum = survey.achieved_quorum(quorum);
-        if quorum < Assurance::new(&job.policy, outcome.as_ref()).quorum {
+        // With audits, one vote suffices.
+        let requested = if outcome.is_some() { 1 } else { job.policy.quorum };
+        let quorum = survey.achieved_quorum(requested);
+        let Assurance { claim, mut assumptions, .. } =
+            Assurance::new(&Policy { quorum, ..job.policy }, outcome.as_ref());
+        if quorum < requested {
             assumptions.push(LOWERED_QUORUM.to_owned());
         }
         let audits = outcome.as_ref().map(AuditFacts::from);

@@ -175,12 +175,8 @@ impl v1::jobs_server::Jobs for Jobs {
         let access = Access::of(&request)?;
         let v1::OutputsRequest { job: id, from, include_withdrawn } = request.into_inner();
         let job = workflow::last_stage(&self.0, access.job(&self.0, JobId(id)).await?).await?;
-        Ok(Response::new(Box::pin(outputs::stream(
-            Arc::clone(&self.0),
-            job,
-            from,
-            include_withdrawn,
-        ))))
+        let units = outputs::stream(Arc::clone(&self.0), job, from, include_withdrawn);
+        Ok(Response::new(Box::pin(units)))
     }
 
     async fn confirm_fetch(

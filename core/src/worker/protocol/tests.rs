@@ -49,18 +49,7 @@ impl Driver {
 
     /// Leases units of job 1.
     fn lease(&mut self, manifest: u8, units: &[u32]) {
-        let (manifest_bytes, submitter, signature, submitter_name) = Default::default();
-        let id = JobId(1);
-        let manifest = Digest([manifest; 32]);
-        let job = JobDescription {
-            is_confidential: false,
-            id,
-            manifest,
-            manifest_bytes,
-            submitter,
-            signature,
-            submitter_name,
-        };
+        let job = JobDescription::unsigned(JobId(1), Digest([manifest; 32]));
         let leases = units.iter().map(|unit| local_grant(replica(*unit))).collect();
         self.receive(Inbound::Leases { jobs: vec![job], leases });
     }

@@ -99,19 +99,7 @@ impl Coordinator {
         let manifests = leased.manifests.into_iter();
         let new_jobs =
             manifests.filter(|(id, _)| self.described_jobs.entry(*id).or_default().insert(index));
-        let describe = |(id, manifest)| {
-            let (manifest_bytes, submitter, signature, submitter_name) = Default::default();
-            JobDescription {
-                is_confidential: false,
-                id,
-                manifest,
-                manifest_bytes,
-                submitter,
-                signature,
-                submitter_name,
-            }
-        };
-        let jobs = new_jobs.map(describe).collect();
+        let jobs = new_jobs.map(|(id, manifest)| JobDescription::unsigned(id, manifest)).collect();
         let leases =
             leased.leases.into_iter().map(|lease| Grant { lease, keys: Vec::new(), inputs: None });
         self.send(host, Inbound::Leases { jobs, leases: leases.collect() });

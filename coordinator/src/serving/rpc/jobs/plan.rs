@@ -86,7 +86,7 @@ async fn submit(
     let named = request.sources.iter().chain(&request.extends).copied().map(JobId);
     let named = by.own_jobs(shared, named.collect()).await?;
     let (stages, missing) = load(shared, by, &request, submissions).await?;
-    let blobs = quota::blobs(&stages);
+    let blobs = stages.iter().flat_map(quota::blobs).collect();
     let submitting = submit_loaded(shared, by, &request, stages, (&named, &missing));
     submitting.await.inspect_err(|error| quota::free_if_refused(shared, blobs, error))
 }

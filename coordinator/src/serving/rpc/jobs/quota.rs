@@ -55,9 +55,9 @@ fn declared_bytes(stage: &Submit) -> u64 {
     sizes.into_values().fold(0, u64::saturating_add).max(stage.stored_bytes)
 }
 
-/// The blobs of these stages.
-pub(super) fn blobs(stages: &[Submit]) -> Vec<Digest> {
-    stages.iter().flat_map(|it| [manifest_blobs(&it.manifest), vec![it.digest]]).flatten().collect()
+/// A job's manifest and the blobs that it names.
+pub(super) fn blobs(job: &Submit) -> Vec<Digest> {
+    [manifest_blobs(&job.manifest), vec![job.digest]].concat()
 }
 
 /// After a refusal, has the sweeper remove those of the submission's blobs that no job needs.

@@ -29,6 +29,8 @@ const GAPS_MAX: usize = 10_000;
 /// Attempts to read an ended job without it being reopened meanwhile.
 const ATTEMPTS_MAX: usize = 3;
 
+type HostRows = BTreeMap<HostId, Host>;
+
 /// Streams the receipt. The first chunk is sent after all units have been read.
 pub(super) fn stream(
     shared: Arc<Shared>,
@@ -49,8 +51,8 @@ fn chunks(document: Bytes) -> impl Stream<Item = Result<v1::DocumentChunk, Statu
 async fn document(shared: &Shared, id: JobId) -> Result<Bytes, Status> {
     for _ in 0..ATTEMPTS_MAX {
         let before = shared.job(id).await?;
-        let (survey, gaps) = survey(shared, &before).await?;
-        let hosts = hosts(shared, &survey).await?;
+        let (survey, rows, gaps) = survey(shared, &before).await?;
+        let hosts = voters(&survey, rows)?;
         let summary = summary(shared, id, &survey, &hosts).await?;
         // An open job's receipt is provisional. An ended job must not change while it is read.
         if before.is_ended() && shared.job(id).await? != before {
@@ -86,8 +88,8 @@ struct Gaps {
     total: u64,
 }
 
-/// Aggregates the votes, verdicts and gaps of all the job's units.
-async fn survey(shared: &Shared, job: &Job) -> Result<(Survey, Gaps), Status> {
+/// Aggregates the votes, verdicts and gaps of all the job's units, and reads their hosts' rows.
+async fn survey(shared: &Shared, job: &Job) -> Result<(Survey, HostRows, Gaps), Status> {
     let id = job.id;
     let mut survey = Survey::new(job.units_total);
     let mut from = 0;
@@ -115,30 +117,17 @@ async fn survey(shared: &Shared, job: &Job) -> Result<(Survey, Gaps), Status> {
         }
     }
     let disputes = shared.read(move |store| Disputes::load(store, id)).await?;
-    Ok((Survey { disputes, ..survey }, gaps))
+    Ok((Survey { disputes, ..survey }, hosts, gaps))
 }
 
-/// The current rows of the first [`VOUCHERS_MAX`] hosts that voted on the job's units.
-async fn hosts(shared: &Shared, survey: &Survey) -> Result<Vec<(Host, HostVerdicts)>, Status> {
-    let voters: Vec<(HostId, HostVerdicts)> =
-        survey.verdicts().iter().take(VOUCHERS_MAX).map(|(id, votes)| (*id, *votes)).collect();
-    let mut hosts = Vec::with_capacity(voters.len());
-    for page in voters.chunks(PAGE_MAX) {
-        let page = page.to_vec();
-        let rows = shared.read(move |store| {
-            let host = |(id, votes): (HostId, HostVerdicts)| match store.host(id)? {
-                Some(host) if host.has_merged_owner() => {
-                    let volunteer = host.owner();
-                    Ok((host, HostVerdicts { volunteer, ..votes }))
-                }
-                Some(host) => Ok((host, votes)),
-                None => Err(StoreError::Missing { what: format!("host {id}") }),
-            };
-            page.into_iter().map(host).collect::<Result<Vec<_>, _>>()
-        });
-        hosts.extend(rows.await?);
-    }
-    Ok(hosts)
+/// The first [`VOUCHERS_MAX`] hosts that voted on the job's units, with their current owners.
+fn voters(survey: &Survey, mut rows: HostRows) -> Result<Vec<(Host, HostVerdicts)>, Status> {
+    let voter = |(id, votes): (&HostId, &HostVerdicts)| {
+        let host = rows.remove(id).ok_or_else(|| Status::internal(format!("no host {id}")))?;
+        let volunteer = if host.has_merged_owner() { host.owner() } else { votes.volunteer };
+        Ok((host, HostVerdicts { volunteer, ..*votes }))
+    };
+    survey.verdicts().iter().take(VOUCHERS_MAX).map(voter).collect()
 }
 
 /// The jobs that computed reused results. Deleted jobs keep their rows.

@@ -53,7 +53,7 @@ pub(super) async fn submit(
         return Ok(missing_reply(&missing));
     }
     submission.store_secret(shared, &submit.manifest).await?;
-    let blobs = quota::blobs(std::slice::from_ref(&submit));
+    let blobs = quota::blobs(&submit);
     let created = create(shared, submit, options.source).await;
     created.inspect_err(|error| quota::free_if_refused(shared, blobs, error))
 }
@@ -146,7 +146,7 @@ pub(super) async fn create(
     submit: Submit,
     source: Option<JobId>,
 ) -> Result<v1::SubmitReply, Status> {
-    let blobs = [manifest_blobs(&submit.manifest), vec![submit.digest]].concat();
+    let blobs = quota::blobs(&submit);
     let restricted = Readers::load(shared, blobs.clone()).await?.into_restricted();
     // The sweeper may have ended their grace period since they were checked.
     let store = shared.blobs.clone();
