@@ -32,7 +32,7 @@ install() {
         echo "the crates above were compiled twice, for the extension and the program" >&2
         exit 1
     fi
-    grep -q '^  zstd-sys ' venv/lib/*/site-packages/manyhands-*.dist-info/licenses/*/licences.txt
+    grep -q '^  zstd-sys ' venv/lib/*/*/manyhands_grid-*.dist-info/licenses/*/licences.txt
     cat >first.py <<'END'
 from manyhands import Grid
 

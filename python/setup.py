@@ -1,15 +1,31 @@
-"""Adds the licence files to a wheel that pip builds. pyproject.toml has all other settings."""
+"""Generates the licence files for pip's build, and renames it for `client/python`.
+
+pyproject.toml has all other settings.
+"""
 
 import os
 import shutil
 import subprocess
 import sys
 from pathlib import Path
+from typing import Any
 
-from setuptools import setup
+from setuptools import Distribution, setup
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent
+
+
+class FormerName(Distribution):  # type: ignore[misc, unused-ignore]
+    """The same package as `manyhands`, its name up to 0.3.0, for requirements with that name."""
+
+    def parse_config_files(self, *args: Any, **options: Any) -> None:
+        super().parse_config_files(*args, **options)
+        self.metadata.name = "manyhands"
+        # The epoch outranks PyPI's `manyhands`, so that an upgrade never switches to that project.
+        self.metadata.version = f"1!{self.metadata.version}"
+        # manyhands/_rename.py recognises our installations by this.
+        self.metadata.classifiers = ["Private :: Do Not Upload"]
 
 
 def rust_target() -> str:
@@ -28,4 +44,4 @@ def write_licences(folder: Path) -> None:
 
 
 write_licences(HERE / "licences")
-setup()
+setup(distclass=FormerName if os.environ.get("MANYHANDS_FORMER_NAME") else Distribution)

@@ -5,4 +5,5 @@ from pathlib import Path
 
 from setuptools.build_meta import *  # noqa: F401, F403
 
+os.environ["MANYHANDS_FORMER_NAME"] = "1"
 os.chdir(Path(__file__).resolve().parents[2] / "python")

@@ -31,7 +31,7 @@ minisign -VQ -p "$work/public" -m SHA256SUMS >/dev/null
 # The checksums cover the runtimes and the client's wheel, which pip accepts.
 [ "$(grep -c '\.whl$' SHA256SUMS)" = 5 ]
 python3 -m pip install --quiet --no-index --no-compile --root-user-action ignore \
-    --target "$work/site" ./manyhands-*.whl
+    --target "$work/site" ./manyhands_grid-*.whl
 "$work/site/bin/manyhands" --version >/dev/null
 [ -f "$work/site/manyhands/_native.abi3.so" ]
 
@@ -59,7 +59,7 @@ notices=$(echo ./*-licences.txt)
 for name in curve25519-dalek governor ring zstd-sys "Rust's standard library" wasi-libc; do
     grep -q "^  $name" "$notices" || { echo "the notices lack $name"; exit 1; }
 done
-cmp "$notices" "$work"/site/manyhands-*.dist-info/licenses/licences.txt
+cmp "$notices" "$work"/site/manyhands_grid-*.dist-info/licenses/licences.txt
 for prefix in "$work/anywhere" "$work/root/usr"; do
     gzip -dc "$prefix/share/doc/manyhands/licences.gz" | cmp "$notices" -
 done

@@ -4,7 +4,7 @@
 
 NOTICES is the output of notices.py. The wheel has the same files as the one that pip builds from
 python. setuptools-rust is not used here because a release cross-compiles, and ships the same
-program in all of its packages.
+program in all of its packages. RELEASE_REPOSITORY, if set, becomes the link to the source.
 """
 
 import base64
@@ -26,6 +26,7 @@ ZIP_EPOCH = 315532800
 
 def metadata(project: dict[str, Any]) -> str:
     """The core metadata for the `project` table of pyproject.toml."""
+    repository = os.environ.get("RELEASE_REPOSITORY")
     lines = [
         "Metadata-Version: 2.4",
         f"Name: {project['name']}",
@@ -36,8 +37,10 @@ def metadata(project: dict[str, Any]) -> str:
         *(f"License-File: {name}" for name in (*LICENSES, NOTICES)),
         *(f"Classifier: {classifier}" for classifier in project.get("classifiers", [])),
         *(f"Requires-Dist: {requirement}" for requirement in project.get("dependencies", [])),
+        *([f"Project-URL: Source, {repository}"] if repository else []),
+        f"Description-Content-Type: {project['readme']['content-type']}",
     ]
-    return "\n".join([*lines, ""])
+    return "\n".join([*lines, "", project["readme"]["text"]])
 
 
 def record_line(name: str, content: bytes) -> str:
@@ -50,7 +53,7 @@ def pack(out: Path, platform: str, program: Path, extension: Path, notices: Path
     """Writes the wheel. The same inputs and SOURCE_DATE_EPOCH give the same bytes."""
     settings = tomllib.loads((PACKAGE / "pyproject.toml").read_text(encoding="utf-8"))
     project, sources = settings["project"], PACKAGE / "manyhands"
-    stem = f"{project['name']}-{project['version']}"
+    stem = f"{project['name'].replace('-', '_')}-{project['version']}"
     tag = f"{settings['tool']['distutils']['bdist_wheel']['py-limited-api']}-abi3-{platform}"
     patterns = ["*.py", *settings["tool"]["setuptools"]["package-data"]["manyhands"]]
     paths = sorted({path for pattern in patterns for path in sources.rglob(pattern)})

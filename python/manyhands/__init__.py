@@ -7,6 +7,7 @@
             print(result)
 """
 
+from . import _rename  # noqa: F401  # First: it removes old modules, which could hide new ones.
 from ._check import Check
 from ._errors import GridWarning, RemoteError
 from ._grid import Grid

@@ -94,6 +94,10 @@ def write_wheel(work: Path, kind: str, out: Path) -> Path:
         f"Summary: {contents} for the Manyhands sandbox, compiled to WebAssembly",
         "Requires-Python: >=3.9",
         *(f"License-File: {name}" for name in notices),
+        "Description-Content-Type: text/plain",
+        "",
+        f"{contents} for the sandbox of Manyhands, a volunteer computing grid.",
+        f"This wheel holds data for manyhands-grid {version}, and no code for your own Python.",
     ]
     payload = runtimes(work, tiers) if tiers else sdk(work)
     files = {f"{package}/{name}": data for name, data in payload.items()}
