@@ -55,20 +55,16 @@ make_venv() {
     "$1/bin/pip" install --quiet --no-compile "${@:2}"
 }
 
-unpack_libf2c() {
-    mkdir "$LIBF2C"
-    tar -xf "$(deploy/sources/fetch.sh libf2c)" -C "$LIBF2C" --strip-components=1
-}
-
 install_tools() {
     local packages=(chromium cmake curl f2c firefox-esr flake8 gfortran haproxy libboinc-app-dev
         make meson mypy nginx-light ninja-build openssl pebble pgbouncer postgresql shellcheck
-        systemd wasi-libc xz-utils {clang,flang,lld,llvm}-22 lib{clang-rt,c++,c++abi}-22-dev-wasm32)
+        systemd unzip wasi-libc xz-utils {clang,flang,lld,llvm}-22
+        lib{clang-rt,c++,c++abi}-22-dev-wasm32)
     command -v npm >/dev/null || packages+=(nodejs npm)
     apt_install "${packages[@]}"
     conda_environment servers "${conda_packages[@]}" >/dev/null
     fill_once "$venv" make_venv "$venv" "${python_packages[@]}"
-    fill_once "$LIBF2C" unpack_libf2c
+    fill_once "$LIBF2C" deploy/sources/unpack.sh libf2c "$LIBF2C"
 }
 
 compile_tests() { cargo test --workspace --all-targets --locked --no-run; }

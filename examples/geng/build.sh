@@ -3,9 +3,9 @@
 #
 #   examples/geng/build.sh [ARCHIVE]
 #
-# ARCHIVE is nauty_2.8.6+ds.orig.tar.xz, for a machine without a network. OUTPUT names another place
-# for the module. Needs clang-22 lld-22 wasi-libc libclang-rt-22-dev-wasm32; WASI_CLANG names
-# another clang.
+# ARCHIVE is nauty2_8_6.tar.gz or Debian's nauty_2.8.6+ds.orig.tar.xz, for a machine without a
+# network. OUTPUT names another place for the module. Needs clang-22 lld-22 wasi-libc
+# libclang-rt-22-dev-wasm32; WASI_CLANG names another clang.
 set -eu
 
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
@@ -17,10 +17,9 @@ if [ $# -gt 0 ]; then
     mkdir "$MANYHANDS_SOURCES"
     cp -- "$1" "$MANYHANDS_SOURCES"
 fi
-archive=$("$here/../../deploy/sources/fetch.sh" nauty)
-tar -xf "$archive" -C "$work"
+"$here/../../deploy/sources/unpack.sh" nauty "$work/nauty"
 (
-    cd "$work/nauty2_8_6"
+    cd "$work/nauty"
     for header in nauty naututil gtools; do
         sed -f "$here/wasi-headers.sed" "$header-h.in" >"$header.h"
     done

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds unmodified scientific programs from Debian's sources, natively and for the grid. Then
+# Builds unmodified scientific programs from pinned sources, natively and for the grid. Then
 # `measure.py` runs both builds and compares them, directly and on a local grid.
 #
 #   examples/programs/build.sh              all programs, one script each in this folder

@@ -1,9 +1,10 @@
 # shellcheck shell=sh disable=SC2034,SC2154
 about='protein search with profile hidden Markov models'
 binary=src/hmmsearch
-patched=yes
 needs=libdivsufsort
 build() {
+    # Debian's archive lacks the bundled libdivsufsort, whose templates configure expects.
+    mkdir -p libdivsufsort && touch libdivsufsort/Makefile.in libdivsufsort/divsufsort.h.in
     autoreconf -fi
     ./configure --disable-threads
     make -C easel libeasel.a && make -C src hmmsearch

@@ -7,8 +7,8 @@
 #   work        the folder for builds
 #   manyhands   the executable
 
-fetch_script=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../deploy/sources" && pwd)/fetch.sh
-fetch() { "$fetch_script" "$1" "$pins"; }
+source_scripts=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../deploy/sources" && pwd)
+fetch() { "$source_scripts/fetch.sh" "$1" "$pins"; }
 
 all_programs() { (cd "$recipes" && grep -lE '(^| )binary=[[:alnum:]]' -- *.sh | sed 's/\.sh$//'); }
 
@@ -20,7 +20,7 @@ load() {
 }
 
 unpack() {
-    tar -xf "$(fetch "$name")" --strip-components=1 || return
+    "$source_scripts/unpack.sh" "$name" . "$pins" || return
     [ -n "$patched" ] || return 0
     tar -xf "$(fetch "$name-patches")" && dpkg-source --before-build .
 }
@@ -57,11 +57,11 @@ build_once() (
 write_job() (
     cd "$work/$name" && rm -rf input && mkdir input || return
     (cd input && input "$work/$name/grid") || return
-    version=$(fetch "$name")
-    version=${version##*/"$name"_}
-    version=${version%%.orig*}
+    # Only Debian's file names state the version in a uniform way.
+    title=$name
+    [[ ! $(fetch "$name") =~ /"$name"_([^/+~]+)[^/]*\.orig[^/]*$ ]] || title+=" ${BASH_REMATCH[1]}"
     {
-        printf 'name = "%s %s"\ndescription = "%s"\n' "$name" "${version%%[+~]*}" "$about"
+        printf 'name = "%s"\ndescription = "%s"\n' "$title" "$about"
         printf 'module = "grid/%s"\n%s\n\n[quorum]\nsize = 2\n' "$binary" "$job"
         [ -z "$(ls input)" ] || printf '\n[[input]]\nfiles = "input/*"\n'
     } >job.toml

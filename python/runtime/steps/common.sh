@@ -31,7 +31,7 @@ unpack() {
     fresh "$WORK/src/$1"
     case $file in
     *.whl) python3.13 -m zipfile -e "$file" . ;;
-    *) tar -xf "$file" --strip-components=1 --no-same-owner ;;
+    *) "$HERE/../../deploy/sources/unpack.sh" "$1" . ;;
     esac
     for patch in "$HERE/patches/$1"/*.patch; do
         [ ! -f "$patch" ] || patch -p1 --fuzz=0 <"$patch"

@@ -5,7 +5,7 @@ set -euo pipefail
 missing=()
 tool() { command -v "$1" >/dev/null || missing+=("${2:-$1}"); }
 
-for name in clang-22 cmake curl flang-22 make patch pkg-config python3.13; do
+for name in clang-22 cmake curl flang-22 make patch pkg-config python3.13 unzip; do
     tool "$name"
 done
 tool wasm-ld-22 lld-22

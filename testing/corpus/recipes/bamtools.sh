@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2034,SC2154
-# The archive lacks a folder that the upstream build requires.
+# Debian's archive lacks a folder that the upstream build requires.
 packages=cmake libraries=zlib patched=yes
 build() {
     cmake -B build && make -C build BamTools_static

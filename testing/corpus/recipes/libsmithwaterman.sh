@@ -4,7 +4,11 @@ packages='smithwaterman autoconf automake libtool' native=/usr/bin/smithwaterman
 binary=smithwaterman needs=libdisorder
 # Debian's archive lacks the copy of libdisorder that the upstream Makefile builds.
 patched=yes
-build() { autoreconf -i && ./configure --disable-shared && make; }
+build() {
+    # The header of the makers' copy would hide that of the library that the patched build links.
+    rm -f disorder.h
+    autoreconf -i && ./configure --disable-shared && make
+}
 input() { :; }
 # Prints a fixed sequence, with this rate of insertions and deletions.
 dna() {
