@@ -2,11 +2,16 @@
 # Builds and packages a release. Linux, per processor: an archive, a .deb and an .rpm. Windows: a
 # ZIP, an installer and an MSI. Each platform also gets the bare binary for `manyhands update` and
 # the Python client's wheel. Finally: the sandbox's Python runtimes, the sysroot of `manyhands cc`,
-# and signed checksums.
+# and signed checksums. For a tag, .ci/release.sh does the same in parallel jobs.
 #
 #   deploy/release.sh [OPTION...] [x86_64] [aarch64] [windows]
 #
-#   --key FILE       minisign's secret key; without one nothing is signed
+#   --key FILE       minisign's secret key; without one nothing is signed. The programs get
+#                    its public key, which MANYHANDS_RELEASE_KEY may supply
+#   --builder NAME   who built the release, for the signature; a grid's join page shows it
+#   --url URL        the folder where the files will be, from which the programs fetch updates,
+#                    the sysroot and the runtimes. To separate this version's folder from the
+#                    newest one's, set MANYHANDS_RELEASE_URL and MANYHANDS_UPDATE_URL instead
 #   --sign COMMAND   signs a Windows program in place, such as deploy/windows/sign.sh
 #   --out FOLDER     where the files go, instead of target/packages; it must be empty or new
 #   --revision N     the package revision, when repackaging the same version: 2, 3 …
@@ -15,6 +20,8 @@
 #   --extension FILE the Python extension module that goes with --binary
 #   --runtimes DIR   take the runtime wheels from this folder instead of building them
 #   --no-runtimes    leave the runtime wheels out
+#   --compiler       add the compiler of `manyhands cc` for this machine's system
+#   --only-programs  write only the platforms' own files: no runtimes, sysroot or checksums
 #   --trial          for packages that will not be published: build even if the committed browser
 #                    runtime is older than its sources
 #
@@ -23,16 +30,19 @@
 # foreign processor also needs qemu-user-static and its C library, such as libc6-arm64-cross.
 # Windows needs `rustup target add x86_64-pc-windows-gnu`, and Debian's gcc-mingw-w64-x86-64-win32,
 # nsis, wixl, msitools, librsvg2-bin, icoutils and zip. The client's wheel needs Python 3.11.
-# python/runtime/README.md lists what the runtimes need.
+# python/runtime/README.md lists what the runtimes need, and deploy/packages/compiler.py what
+# --compiler needs.
 set -euo pipefail
 shopt -s inherit_errexit
 
 GLIBC=2.17
 key='' out='' revision=1 binary='' extension='' runtimes='' has_runtimes=yes is_trial=''
-processors=()
+builder='an unnamed builder' has_compiler='' is_whole=yes processors=()
 while [ $# -gt 0 ]; do
     case $1 in
     --key) key=$(realpath -e -- "$2"); shift 2 ;;
+    --builder) builder=$2; shift 2 ;;
+    --url) export MANYHANDS_RELEASE_URL=${2%/} MANYHANDS_UPDATE_URL=${2%/}; shift 2 ;;
     --sign) SIGN=$(realpath -e -- "$(command -v "$2")"); export SIGN; shift 2 ;;
     --out) out=$(realpath -- "$2"); shift 2 ;;
     --revision) revision=$2; shift 2 ;;
@@ -40,6 +50,8 @@ while [ $# -gt 0 ]; do
     --extension) extension=$(realpath -e -- "$2"); shift 2 ;;
     --runtimes) runtimes=$(realpath -e -- "$2"); shift 2 ;;
     --no-runtimes) has_runtimes=''; shift ;;
+    --compiler) has_compiler=yes; shift ;;
+    --only-programs) is_whole='' has_runtimes=''; shift ;;
     --trial) is_trial=yes; shift ;;
     x86_64 | aarch64 | windows) processors+=("$1"); shift ;;
     *) echo "$0: unknown argument: $1" >&2; exit 2 ;;
@@ -56,11 +68,15 @@ if [ -n "$extension" ] && [ -z "$binary" ]; then
     echo "$0: --extension needs --binary" >&2
     exit 2
 fi
+if [ -z "$is_whole" ] && [ -n "$key$runtimes$has_compiler" ]; then
+    echo "$0: --only-programs excludes --key, --runtimes and --compiler" >&2
+    exit 2
+fi
 # The program embeds the committed binaries.
 [ -n "$binary$is_trial" ] || .ci/built.sh release
 
 missing=()
-needed=(zstd python3 ${key:+minisign})
+needed=(zstd python3 ${key:+minisign} ${has_compiler:+micromamba})
 for processor in "${processors[@]}"; do
     if [ "$processor" = windows ]; then
         needed+=(makensis wixl msibuild rsvg-convert icotool zip)
@@ -87,6 +103,17 @@ trap 'rm -rf "$work"' EXIT
 # Make the packages reproducible.
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH
+version=$(deploy/release/version.sh)
+
+if [ -n "$key" ] && [ -z "$binary" ]; then
+    if [ -z "${MANYHANDS_RELEASE_KEY:-}" ]; then
+        minisign -R -s "$key" -p "$work/public"
+        MANYHANDS_RELEASE_KEY=$(tail -n 1 "$work/public")
+        export MANYHANDS_RELEASE_KEY
+    fi
+    [ -n "${MANYHANDS_RELEASE_URL:-}" ] ||
+        echo "the programs will not know where this release is, because --url is missing" >&2
+fi
 
 # Builds the program and the Python extension module for a processor, without symbols, and prints
 # their folder. One build shares the dependencies. A panic must unwind, because slots catch them.
@@ -112,13 +139,14 @@ pack_wheel() {
 }
 
 pack() {
-    local processor=$1 program=$2 runner=() architecture filter=() glibc version name
+    local processor=$1 program=$2 runner=() architecture filter=() glibc name
     [ "$processor" = "$(uname -m)" ] ||
         runner=("qemu-$processor-static" -L "/usr/$processor-linux-gnu")
     case $processor in
     x86_64) architecture=amd64 filter=(--x86) ;;
     aarch64) architecture=arm64 ;;
     esac
+    # With --binary, it may differ from this checkout's.
     version=$("${runner[@]}" "$program" --version)
     version=${version##* }
     glibc=$(glibc_of "$program")
@@ -130,8 +158,9 @@ pack() {
         --mtime="@$SOURCE_DATE_EPOCH" -c "$name" \
         | xz -T1 "${filter[@]}" --lzma2="preset=${LEVEL:-9e}" > "$out/$name.tar.xz"
 
-    # The program alone, for `manyhands update`.
+    # The program alone, for `manyhands update` and for the one-line installer.
     zstd -q "-${PACKING:-19}" "$program" -o "$out/$name.zst"
+    gzip -9n < "$program" > "$out/$name.gz"
     cp "$work/licences.txt" "$out/$name-licences.txt"
 
     deploy/packages/stage.sh "$work/root/usr" /usr "$work/docs" "$program"
@@ -145,7 +174,7 @@ pack() {
 }
 
 release_windows() {
-    local built=${CARGO_TARGET_DIR:-target}/x86_64-pc-windows-gnu/release version
+    local built=${CARGO_TARGET_DIR:-target}/x86_64-pc-windows-gnu/release
     if [ -z "$binary" ]; then
         PYO3_BUILD_EXTENSION_MODULE=1 PYO3_NO_PYTHON=1 \
             cargo build --release --locked --target x86_64-pc-windows-gnu \
@@ -154,13 +183,13 @@ release_windows() {
         x86_64-w64-mingw32-strip "$work"/*.{exe,dll}
         extension=$work/_native.dll
     fi
-    version=$(cargo pkgid -p manyhands)
-    deploy/windows/pack.sh "$out" "${version##*@}" "${binary:-$work/manyhands.exe}" "$extension"
+    deploy/windows/pack.sh "$out" "$version" "${binary:-$work/manyhands.exe}" "$extension"
     [ -n "${SIGN:-}" ] || echo "the Windows programs were not signed, because --sign is missing" >&2
-    echo "windows: manyhands ${version##*@}"
+    echo "windows: manyhands $version"
 }
 
-# First, because this build checks its own requirements.
+# First, because these check their own requirements.
+[ -z "$has_compiler" ] || deploy/packages/compiler.py "$out" "$version"
 if [ -n "$has_runtimes" ] && [ -z "$runtimes" ] && [ -z "$binary" ]; then
     runtimes=$work/runtimes
     cargo build --release --locked -p manyhands
@@ -182,17 +211,16 @@ for processor in "${processors[@]}"; do
     deploy/packages/notices.py "$processor-unknown-linux-gnu" > "$work/licences.txt"
     pack "$processor" "$program"
     # The sysroot is the same for all platforms, and needs a program that runs here.
-    if [ -z "$binary" ] && [ "$processor" = "$(uname -m)" ]; then
+    if [ -n "$is_whole" ] && [ -z "$binary" ] && [ "$processor" = "$(uname -m)" ]; then
         deploy/packages/sysroot.sh "$program" "$out"
     fi
     [ -z "$extension" ] || pack_wheel "$processor" "$program" "$extension"
 done
 
-cd "$out"
-sha256sum -- * > SHA256SUMS
+[ -z "$is_whole" ] || deploy/release/list.py "$out" "$version"
 if [ -n "$key" ]; then
-    minisign -S -s "$key" -m SHA256SUMS -t "manyhands, $(date -u -d "@$SOURCE_DATE_EPOCH" +%F)"
-else
+    deploy/release/sign.sh "$out" "$version" "$builder" "$key"
+elif [ -n "$is_whole" ]; then
     echo "nothing was signed, because --key is missing" >&2
 fi
-ls -sh --block-size=1K
+ls -sh --block-size=1K "$out"

@@ -1,12 +1,13 @@
-# Builds, tests and packages on real Windows and macOS. linux.yml covers Linux.
+# Builds, tests and packages for Windows and macOS. linux.yml covers Linux. For a tag, the files
+# that are tested here are the ones that release.yml publishes.
 name: platforms
 
 on:
   push:
     branches: [main]
-    tags: ["v*"]
   pull_request:
   workflow_dispatch:
+  workflow_call:
 
 permissions:
   contents: read
@@ -20,13 +21,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { runner: windows-latest, system: x86_64-windows }
-          - { runner: macos-latest, system: aarch64-macos }
+        runner: [windows-latest, macos-latest]
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 120
-    env:
-      SYSTEM: ${{ matrix.system }}
+    timeout-minutes: 180
     steps:
       # Embedded texts and test files must keep their bytes.
       - run: git config --global core.autocrlf false
@@ -35,8 +32,19 @@ jobs:
         with:
           python-version: "3.12"
       - run: rustup update stable --no-self-update
-      - name: Build
-        run: cargo build --release --locked -p manyhands -p manyhands-launcher
+      - name: Build with Microsoft's tools
+        if: runner.os == 'Windows'
+        run: |
+          cargo build --release --locked -p manyhands -p manyhands-launcher
+          PYTHONUTF8=1 python -m pip install ./python
+      - name: Build and package
+        if: runner.os == 'macOS'
+        env:
+          MANYHANDS_RELEASE_KEY: ${{ github.ref_type == 'tag' && vars.MANYHANDS_RELEASE_KEY || '' }}
+          RELEASE_REPOSITORY: ${{ github.server_url }}/${{ github.repository }}
+        run: |
+          .ci/release.sh aarch64-macos
+          python -m pip install target/release-files/parts/aarch64-macos/*.whl
       - name: Unit tests of the crates whose tests are portable
         run: >-
           cargo test --locked --lib -p manyhands-core -p manyhands-identity -p manyhands-os
@@ -49,58 +57,39 @@ jobs:
       - name: The launchd agent is a valid property list
         if: runner.os == 'macOS'
         run: |
-          target/release/manyhands worker install --yes --no-start --join manyhands+plain://127.0.0.1:9/
+          target/release/manyhands worker install --yes --no-start \
+              --join manyhands+plain://127.0.0.1:9/
           plutil -lint ~/Library/LaunchAgents/org.manyhands.worker.plist
           target/release/manyhands worker uninstall --no-stop
-      - name: Package
-        run: |
-          version=$(target/release/manyhands --version | cut -d ' ' -f 2)
-          name=manyhands-$version-$SYSTEM
-          mkdir -p packages "$name"
-          if [ "$RUNNER_OS" = Windows ]; then
-              cp target/release/manyhands{,w}.exe "$name"
-          else
-              cp target/release/manyhands "$name"
-              zstd -19 "$name/manyhands" -o "packages/$name.zst"
-          fi
-          cp LICENSE-APACHE LICENSE-MIT "$name"
-          PYTHONUTF8=1 python deploy/packages/notices.py "$(rustc -vV | sed -n 's/^host: //p')" \
-              > "$name/licences.txt"
-          if [ "$RUNNER_OS" = Windows ]; then
-              7z a "packages/$name.zip" "$name"
-          else
-              tar -czf "packages/$name.tar.gz" "$name"
-          fi
-          python -m pip wheel --no-deps --wheel-dir packages ./python
       - name: The wheel runs a Python function on a private grid
         run: |
-          python -m pip install packages/*.whl
           python -c 'from manyhands import Grid
           with Grid.local() as grid:
               assert list(grid.map(abs, [-1, -2])) == [1, 2]'
       - uses: actions/upload-artifact@v4
+        if: runner.os == 'macOS'
         with:
-          name: ${{ matrix.system }}
-          path: packages
+          name: part-aarch64-macos
+          path: target/release-files/parts/aarch64-macos
+          overwrite: true
 
   # The released installers are cross-built, so these are the ones to try on Windows.
   installers:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 120
+    container: rust:1.95-bookworm
     steps:
       - uses: actions/checkout@v4
-      - run: |
-          sudo apt-get update
-          sudo apt-get install -y gcc-mingw-w64-x86-64-win32 nsis wixl msitools librsvg2-bin icoutils
-          rustup update stable --no-self-update
-          rustup target add x86_64-pc-windows-gnu
-          cargo build --release --locked --target x86_64-pc-windows-gnu -p manyhands -p manyhands-launcher
-          deploy/release.sh --out packages \
-              --binary target/x86_64-pc-windows-gnu/release/manyhands.exe windows
+      - uses: ./.github/actions/prepare
+      - run: .ci/release.sh x86_64-windows
+        env:
+          MANYHANDS_RELEASE_KEY: ${{ github.ref_type == 'tag' && vars.MANYHANDS_RELEASE_KEY || '' }}
+          RELEASE_REPOSITORY: ${{ github.server_url }}/${{ github.repository }}
       - uses: actions/upload-artifact@v4
         with:
-          name: windows-installers
-          path: packages
+          name: part-x86_64-windows
+          path: target/release-files/parts/x86_64-windows
+          overwrite: true
 
   install:
     needs: installers
@@ -111,7 +100,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/download-artifact@v4
         with:
-          name: windows-installers
+          name: part-x86_64-windows
           path: packages
       - shell: pwsh
         run: deploy/windows/check.ps1 packages
