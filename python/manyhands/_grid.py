@@ -105,6 +105,8 @@ class Grid(Executor):
         self.options = JobOptions(confidence, quorum, memory, timeout, bool(checkpoint), hosts,
                                   confidential)
         self.profile = profile or os.environ.get("MANYHANDS_PROFILE") or None
+        self._release_profile = self.profile
+        """The profile whose grid may offer runtimes. A private grid has none to offer."""
         self.progress, self.in_process = progress, in_process
         self._private: Optional[PrivateGrid] = None
         self._lock = threading.RLock()
@@ -137,6 +139,7 @@ class Grid(Executor):
             private.close()
             raise
         grid._private = private
+        grid._release_profile = options.get("profile") or None
         weakref.finalize(grid, private.close)
         return grid
 
@@ -175,7 +178,8 @@ class Grid(Executor):
     def bundle(self, program: Program, name: str, calls: Sequence[Call]) -> Bundle:
         """Snapshots the program, numbers the calls, and warns of differences from a process pool.
         """
-        bundle = bundled(program, name, self.setup, self._seeds)
+        bundle = bundled(program, name, self.setup, self._seeds,
+                         release_profile=self._release_profile)
         self.warner.note_caller()
         for text in bundle.warnings:
             self.warner.warn(text)
@@ -298,6 +302,7 @@ class Grid(Executor):
         limits = {"memory": self.options.memory, "timeout": self.options.timeout}
         with Grid.local(1, progress=self.progress, checkpoint=checkpoint, **limits) as private:
             private.setup = self.setup
+            private._release_profile = self._release_profile
             return run_check(fn, args, kwargs, self.setup, private.bundle, private._timed,
                              checkpoint)
 

@@ -103,7 +103,7 @@ def header_lines(bundle: Bundle, calls: int, options: JobOptions, plan: Plan) ->
         "name": name,
         # Identical jobs would be merged and share their random numbers, so add a nonce.
         "description": f"{calls} calls of a Python function ({secrets.token_hex(8)})",
-        "module": str(program_of(bundle.choice.runtime)),
+        "module": str(program_of(bundle.choice.runtime, bundle.release_profile)),
         "outputs": ["results"],
         "profile": 3,
         "checkpoint": options.checkpoint or None,

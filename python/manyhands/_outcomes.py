@@ -14,6 +14,7 @@ from ._files import Files
 from ._notices import Notices
 from ._owner import Owner
 from ._progress import Progress
+from ._release import DownloadError
 from ._sandbox.files import APPEND, UPDATE
 from ._source import Bundle
 from ._values import decode
@@ -40,6 +41,8 @@ class Receiver:
         self.grid, self.progress, self.classes, self.files = grid, progress, classes, files
         self.is_sample = is_sample
         self.notices = Notices(progress.name, files)
+        self.download_errors: Dict[str, DownloadError] = {}
+        """By missing module, so that a job's calls do not each repeat a failed download."""
 
     def settle(
         self,
@@ -75,7 +78,8 @@ class Receiver:
                 elif not (call.done() or outcomes[-1].get("loading") and handle_future_error(call)):
                     call.charge_budget(len(content) // len(calls))
                     self.settle_one(call, outcomes[-1], warnings, bundle)
-            except (GridWarning, OSError) as error:  # from a warning filter, or from writing a file
+            # From a warning filter, from writing a file, or from fetching another runtime.
+            except (GridWarning, OSError, DownloadError) as error:
                 call.settle(error=error)
             outcomes.pop()
         return retries
@@ -83,7 +87,15 @@ class Receiver:
     def fallback_bundle(self, outcome: Outcome, bundle: Optional[Bundle]) -> Optional[Bundle]:
         """The program for a call that imported a module which only another runtime has."""
         module = outcome.get("error", {}).get("missing_module")
-        fallback = bundle.with_module(module) if bundle and isinstance(module, str) else None
+        if bundle is None or not isinstance(module, str):
+            return None
+        if module in self.download_errors:
+            raise DownloadError(*self.download_errors[module].args)
+        try:
+            fallback = bundle.with_module(module)
+        except DownloadError as error:
+            self.download_errors[module] = error
+            raise
         for text in fallback.warnings if fallback is not None else ():
             self.grid.warner.warn(text)
         return fallback

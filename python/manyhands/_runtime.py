@@ -1,8 +1,9 @@
 """The Python runtimes for the sandbox: which are available, and where their files are.
 
 The project's own runtimes are wheels among the release files. They are used if they are installed
-or in the folder named by MANYHANDS_RUNTIMES, and are never requested from a package index. The
-third-party runtimes are pinned by digest and downloaded on first use.
+or in the folder named by MANYHANDS_RUNTIMES; otherwise `_release` fetches them. They are never
+requested from a package index. The third-party runtimes are pinned by digest and downloaded on
+first use.
 """
 
 from __future__ import annotations
@@ -27,6 +28,7 @@ MANIFEST = "runtime.json"
 MANIFEST_FORMAT = 1
 PLAIN_PACKAGE, NUMPY_PACKAGE = "manyhands_runtime", "manyhands_runtime_numpy"
 SCIENCE_PACKAGE = "manyhands_runtime_science"
+PACKAGES = (PLAIN_PACKAGE, NUMPY_PACKAGE, SCIENCE_PACKAGE)
 
 
 @dataclass(frozen=True)
@@ -65,6 +67,8 @@ class Runtime:
     """The extension modules of its packages that are linked in."""
     added: Tuple[Path, ...] = ()
     """The folders of the packages with which `_added.use` has extended it."""
+    is_on_demand: bool = False
+    """Whether it is from the release's index, so that `source` may not be downloaded yet."""
 
     @property
     def name(self) -> str:
@@ -75,6 +79,11 @@ class Runtime:
     def is_first_party(self) -> bool:
         """Whether this project built the runtime."""
         return self.source is not None
+
+    @property
+    def pinned(self) -> Tuple[Pinned, ...]:
+        """The module and all other files."""
+        return (self.module, *(file for _, file in self.files))
 
 
 COMPILE_NOTICE = "the first result may take {}, because each machine compiles this runtime once"
@@ -124,9 +133,8 @@ FETCH_LOCK = threading.RLock()
 
 
 def runtimes() -> Tuple[Runtime, ...]:
-    """The runtimes in order of preference."""
-    packages = (PLAIN_PACKAGE, NUMPY_PACKAGE, SCIENCE_PACKAGE)
-    return (*(runtime for name in packages for runtime in find_first_party(name)), *THIRD_PARTY)
+    """The local and third-party runtimes, in order of preference."""
+    return (*(runtime for name in PACKAGES for runtime in find_first_party(name)), *THIRD_PARTY)
 
 
 def program_of(runtime: Runtime) -> Path:
@@ -216,6 +224,17 @@ def local_wheels(package: str) -> List[Path]:
 def load(package: str, location: str, _stamp: Stamp) -> Tuple[Runtime, ...]:
     """Reads the runtimes of a first-party wheel, smallest first; none if its format is unknown."""
     source = Path(location)
+    try:
+        with _wheels.open_member(source, f"{package}/{MANIFEST}") as file:
+            manifest = json.load(file)
+        return parse_manifest(package, _wheels.release(source, package), source, manifest)
+    except (OSError, LookupError, TypeError, ValueError, *_wheels.CORRUPT) as error:
+        raise corrupt_error(package, source, f"{MANIFEST} is unreadable ({error})") from None
+
+
+def parse_manifest(package: str, release: str, source: Path,
+                   manifest: Mapping[str, Any]) -> Tuple[Runtime, ...]:
+    """The runtimes that a wheel's manifest describes."""
 
     def pinned(entry: Mapping[str, str]) -> Pinned:
         # The digest becomes a file name in the cache.
@@ -228,7 +247,7 @@ def load(package: str, location: str, _stamp: Stamp) -> Tuple[Runtime, ...]:
         is_large = package == SCIENCE_PACKAGE
         return Runtime(
             package=package,
-            release=_wheels.release(source, package),
+            release=release,
             version=(int(major), int(minor)),
             module=pinned(manifest["module"]),
             modules=frozenset(manifest["modules"]),
@@ -241,16 +260,11 @@ def load(package: str, location: str, _stamp: Stamp) -> Tuple[Runtime, ...]:
             extensions=frozenset(manifest.get("extensions", ())),
         )
 
-    try:
-        with _wheels.open_member(source, f"{package}/{MANIFEST}") as file:
-            manifest = json.load(file)
-        if manifest["format"] != MANIFEST_FORMAT:
-            message = f"{package} in {source} is ignored: it needs another version of manyhands"
-            warnings.warn(message, RuntimeWarning)
-            return ()
-        return tuple(map(described, (manifest, *manifest.get("further", ()))))
-    except (OSError, LookupError, TypeError, ValueError, *_wheels.CORRUPT) as error:
-        raise corrupt_error(package, source, f"{MANIFEST} is unreadable ({error})") from None
+    if manifest["format"] != MANIFEST_FORMAT:
+        message = f"{package} in {source} is ignored: it needs another version of manyhands"
+        warnings.warn(message, RuntimeWarning)
+        return ()
+    return tuple(map(described, (manifest, *manifest.get("further", ()))))
 
 
 def path_of(runtime: Runtime, pinned: Pinned) -> Path:
@@ -260,7 +274,7 @@ def path_of(runtime: Runtime, pinned: Pinned) -> Path:
             runtimes_folder().mkdir(parents=True, exist_ok=True)
             with tempfile.TemporaryDirectory(dir=runtimes_folder()) as folder:
                 source = runtime.source or fetch(runtime, Path(folder))
-                for entry in (runtime.module, *(file for _, file in runtime.files)):
+                for entry in runtime.pinned:
                     if not is_cached(entry):
                         unpack(runtime, entry, source, Path(folder) / entry.sha256)
     return cached(pinned)
@@ -307,10 +321,6 @@ def fetch(runtime: Runtime, folder: Path) -> Path:
         if _wheels.release(source, runtime.package) == runtime.release:
             return source
     print(f"downloading the Python runtime {runtime.name} (first use only)", file=sys.stderr)
-    faster = SCIENCE_PACKAGE if "numpy" in runtime.modules else PLAIN_PACKAGE
-    if not find_first_party(faster):
-        hint = f"a faster runtime is available as the wheel {faster} in the release files"
-        print(f'{hint}: see "Runtimes" in docs/python.md', file=sys.stderr)
     requirement = runtime.name.replace(" ", "==")
     try:
         return _wheels.download(requirement, folder)

@@ -138,7 +138,7 @@ def test_third_party_wheel_in_the_folder_needs_no_network(wheels: Path) -> None:
 
 
 def test_corrupt_cache_entry_is_fetched_again_and_verified(
-    wheels: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+    wheels: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     cached = _runtime.cached(SAMPLE.module)
     cached.parent.mkdir(parents=True)
@@ -147,11 +147,8 @@ def test_corrupt_cache_entry_is_fetched_again_and_verified(
     monkeypatch.setattr(_wheels, "download", lambda _, to: wheel(to / "w.whl", downloads.pop(0)))
     with pytest.raises(RuntimeError, match="has the wrong checksum"):
         path_of(SAMPLE, SAMPLE.module)
-    assert "a faster runtime" in capsys.readouterr().err
-    runtime_wheel(wheels, "manyhands_runtime")
     assert path_of(SAMPLE, SAMPLE.module).read_bytes() == b"module"
     assert files_of(SAMPLE)[0][1].read_bytes() == b"library", "one download serves all files"
-    assert "a faster runtime" not in capsys.readouterr().err
 
 
 def test_uv_is_used_in_uv_environments(wheels: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -9,7 +9,8 @@ import sys
 from typing import List
 
 from .._build.package import canonical
-from .._runtime import PLAIN_PACKAGE, runtimes
+from .._release import ADVICE, runtimes
+from .._runtime import PLAIN_PACKAGE
 from . import addresses, store
 from .builder import Builder
 
@@ -36,13 +37,14 @@ def lock(resources: contextlib.ExitStack) -> None:
 
 def add(arguments: List[str], resources: contextlib.ExitStack) -> None:
     lock(resources)
-    if runtimes()[0].bits != 64:
+    runtime = runtimes()[0]
+    if runtime.bits != 64:
         raise RuntimeError(f"compiled packages need the wheel {PLAIN_PACKAGE} of this release; "
-                           "install it with pip")
+                           + ("upgrade it" if runtime.is_first_party else ADVICE))
     scratch = store.root() / ".scratch"
     scratch.mkdir(exist_ok=True)
     resources.callback(shutil.rmtree, scratch, ignore_errors=True)
-    Builder(scratch, resources).add(*arguments)
+    Builder(scratch, resources, runtime.release).add(*arguments)
 
 
 def remove(arguments: List[str], resources: contextlib.ExitStack) -> None:

@@ -70,11 +70,14 @@ def without_credentials(files: Files) -> Files:
 
 
 class Builder:
-    """One run of `manyhands python add`. `scratch` is on the store's file system."""
+    """One run of `manyhands python add`. `scratch` is on the store's file system.
 
-    def __init__(self, scratch: Path, resources: contextlib.ExitStack) -> None:
+    `release` is the version of the runtimes for which it builds.
+    """
+
+    def __init__(self, scratch: Path, resources: contextlib.ExitStack, release: str) -> None:
         self.resources = resources
-        self.sdk = sdk.find()
+        self.sdk = sdk.find(release)
         self.included = sdk.compiled_packages(self.sdk)
         self.bundled = sdk.packages(self.sdk).keys()
         self.fetcher = Fetcher(scratch, lambda python, tools:

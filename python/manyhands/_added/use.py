@@ -96,7 +96,7 @@ def files_of(runtime: Runtime) -> List[Tuple[str, Path]]:
     return _runtime.files_of(runtime) + added
 
 
-def program_of(runtime: Runtime) -> Path:
+def program_of(runtime: Runtime, profile: Optional[str] = None) -> Path:
     """Like `_runtime.program_of`. Links each combination with added modules on its first use."""
     packages = {folder: Package.read(folder) for folder in runtime.added}
     digests = sorted(pair for it in packages.values() for pair in it.extensions.items())
@@ -108,7 +108,7 @@ def program_of(runtime: Runtime) -> Path:
         if not program.exists():
             names = ", ".join(it.name for it in packages.values() if it.extensions)
             print(f"linking a Python runtime with {names} (first use only)", file=sys.stderr)
-            root = sdk.find()
+            root = sdk.find(runtime.release, profile)
             objects = {name: it for name, it in sdk.objects(root).items()
                        if name in runtime.extensions}
             for folder, package in packages.items():

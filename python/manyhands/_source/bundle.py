@@ -12,13 +12,15 @@ from .._added import store
 from .._added.use import offered_modules
 from .._files import Files
 from .._notices import INT32
-from .._runtime import Runtime, runtimes
+from .._release import runtimes
+from .._runtime import Runtime
 from .._values import CannotTravel
 from . import hazards, numba, patches, seeds, settings, views
 from .choice import Choice, choose, is_importable, top
 from .packages import is_dependency
 from .pickler import PROTOCOL, Pickler
 from .program import Program
+from .provision import provision
 from .scheduler import Stage
 
 INT32_LIBRARIES = ("scipy", "pandas", "sklearn", "statsmodels", "matplotlib", "seaborn", "numpy")
@@ -49,6 +51,8 @@ class Bundle:
     """The classes that results may have."""
     seeds_key: bytes = field(compare=False)
     warnings: Tuple[str, ...] = field(compare=False)
+    release_profile: Optional[str] = field(default=None, compare=False)
+    """The profile whose grid may offer the release's files; None for the user's default."""
 
     def lacks(self, module: str) -> bool:
         """Whether a top-level module can be imported here, but not in the sandbox."""
@@ -62,14 +66,14 @@ class Bundle:
         """
         if not self.lacks(module):
             return None
-        added = store.listing()
-        others = [it for it in runtimes() if module in offered_modules(it, added)]
+        added, candidates = store.listing(), runtimes(self.release_profile)
+        others = [it for it in candidates if module in offered_modules(it, added)]
         if not others and not is_dependency(module, self.choice.needs):
             return None
         program = Program()
         program.required = dict.fromkeys([*sorted(self.choice.needs), module], self.name)
         try:
-            choice = choose(program, others or runtimes())
+            choice = provision(program, others or candidates, self.release_profile)
         except CannotTravel:
             return None
         header = pickle.dumps({**pickle.loads(self.header), "uses_numpy": uses_numpy(choice)})
@@ -78,13 +82,20 @@ class Bundle:
 
 
 def bundled(program: Program, name: str, setup: Setup, seeding: seeds.Seeds,
-            candidates: Optional[Sequence[Runtime]] = None) -> Bundle:
-    """Pickles the program's current state, and chooses a runtime from `candidates`."""
+            candidates: Optional[Sequence[Runtime]] = None,
+            release_profile: Optional[str] = None) -> Bundle:
+    """Pickles the program's current state, and chooses a runtime from `candidates`.
+
+    Without `candidates`, it chooses from all runtimes, and downloads the chosen one if necessary.
+    """
     state, pickler = pickled(program, name, setup, set())
     roots = views.shared_roots(pickler.arrays)
     if roots:
         state, pickler = pickled(program, name, setup, roots)
-    choice = choose(program, runtimes() if candidates is None else candidates)
+    if candidates is None:
+        choice = provision(program, runtimes(release_profile), release_profile)
+    else:
+        choice = choose(program, candidates)
     files = setup.files.expanded()
     module_level = seeding.module_level(choice.needs)
     overrides = settings.read(choice.runtime.modules | choice.bundled_names)
@@ -103,7 +114,7 @@ def bundled(program: Program, name: str, setup: Setup, seeding: seeds.Seeds,
     key = seeds.key_of(module_level, pickler.generators)
     packed, classes = pickle.dumps(header, PROTOCOL), result_classes(program)
     warnings = tuple(warnings_of(program, name, choice))
-    return Bundle(name, packed, state, choice, files, classes, key, warnings)
+    return Bundle(name, packed, state, choice, files, classes, key, warnings, release_profile)
 
 
 def pickled(program: Program, name: str, setup: Setup, roots: Set[int]) -> Tuple[bytes, Pickler]:
