@@ -37,8 +37,8 @@ ADDITIONS = {
 }
 """The findings that a new variant, field or trait method causes. Other crates may have them."""
 
-FOR_TESTS = {"manyhands_test_support", "_native"}
-"""Crates that no other Rust code can use: fixtures, and the Python extension."""
+INTERNAL_CRATES = {"manyhands_release", "manyhands_test_support", "_native"}
+"""Crates that are not for other people's Rust code, such as fixtures and the Python extension."""
 
 
 def document(checkout: Path, folder: Path) -> None:
@@ -88,7 +88,7 @@ def read_accepted(text: str) -> set[str]:
 
 def addition_findings(before: Api, now: Api, accepted: set[str]) -> list[str]:
     """The new public items that were not accepted, and the accepted ones that are not new."""
-    crates = now.crates.keys() - FOR_TESTS
+    crates = now.crates.keys() - INTERNAL_CRATES
     added = {path for crate in crates for path in now.additions_since(before, crate)}
     advice = f"move them into `internal`, or list them in {ACCEPTED.relative_to(ROOT)}"
     groups = [
@@ -104,7 +104,7 @@ def main(revision: str) -> int:
     document(ROOT, current)
     before, now = Api(released), Api(current)
     status = 0
-    for crate in sorted(before.crates.keys() - FOR_TESTS):
+    for crate in sorted(before.crates.keys() - INTERNAL_CRATES):
         breaks = now.changes_since(before, crate)
         if crate in now.crates:
             text = json.dumps(inline_reexports(now, crate))

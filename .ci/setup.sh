@@ -58,7 +58,7 @@ make_venv() {
 install_tools() {
     local packages=(chromium cmake curl f2c firefox-esr flake8 gfortran haproxy libboinc-app-dev
         make meson mypy nginx-light ninja-build openssl pebble pgbouncer postgresql shellcheck
-        systemd unzip wasi-libc xz-utils {clang,flang,lld,llvm}-22
+        systemd unzip wasi-libc wget xz-utils {clang,flang,lld,llvm}-22
         lib{clang-rt,c++,c++abi}-22-dev-wasm32)
     command -v npm >/dev/null || packages+=(nodejs npm)
     apt_install "${packages[@]}"

@@ -14,6 +14,8 @@ use crate::command::completions::Completions;
 use crate::command::coordinator::Coordinator;
 use crate::command::delete::Delete;
 use crate::command::demo::Demo;
+use crate::command::doctor::Doctor;
+use crate::command::download::Download;
 use crate::command::evidence::Evidence;
 use crate::command::fetch::Fetch;
 use crate::command::graph::Graph;
@@ -84,9 +86,11 @@ pub(crate) enum Command {
     Ledger(Ledger),
     Site(Site),
     Join(Join),
+    Doctor(Doctor),
+    Download(Download),
     Worker(Box<Worker>),
     Top(Top),
-    Coordinator(Coordinator),
+    Coordinator(Box<Coordinator>),
     Invite(Invite),
     Invites(Invites),
     Project(Project),
@@ -111,6 +115,8 @@ const HELP_GROUPS: [(&str, &[&str]); 5] = [
         "Run jobs",
         &[
             "join",
+            "doctor",
+            "download",
             "cc",
             "python",
             "import",

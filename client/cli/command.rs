@@ -7,6 +7,8 @@ pub(crate) mod completions;
 pub(crate) mod coordinator;
 pub(crate) mod delete;
 pub(crate) mod demo;
+pub(crate) mod doctor;
+pub(crate) mod download;
 pub(crate) mod evidence;
 pub(crate) mod fetch;
 pub(crate) mod graph;

@@ -11,6 +11,7 @@ mod operator;
 mod parse;
 mod plural;
 mod progress;
+mod releases;
 mod signer;
 
 use std::ffi::OsString;
@@ -79,6 +80,8 @@ async fn dispatch(command: Command, context: &Context) -> Result<(), Failure> {
         Command::Completions(it) => it.run(Cli::command()),
         Command::Coordinator(it) => it.run(context).await,
         Command::Demo(it) => it.run(context).await,
+        Command::Doctor(it) => it.run(context).await,
+        Command::Download(it) => it.run(context).await,
         Command::Evidence(it) => it.run(context).await,
         Command::Fetch(it) => it.run(context).await,
         Command::Host(it) => it.run(context).await,
@@ -91,7 +94,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<(), Failure> {
         Command::Ledger(it) => it.run(context).await,
         Command::Log(it) => it.run(context).await,
         Command::Project(it) => it.run(context),
-        Command::Python(it) => it.run(),
+        Command::Python(it) => it.run(context),
         Command::Receipt(it) => it.run(context).await,
         Command::Hold(it) => it.run(context).await,
         Command::Release(it) => it.run(context).await,

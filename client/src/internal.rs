@@ -4,6 +4,7 @@
 
 use manyhands_net::link::Channel;
 use manyhands_proto::v1::confidentiality_client::ConfidentialityClient;
+use manyhands_proto::v1::releases_client::ReleasesClient;
 
 use crate::fetch::Destination;
 use crate::job_file::JobFile;
@@ -28,6 +29,12 @@ impl Session {
     #[must_use]
     pub fn confidentiality(&self) -> ConfidentialityClient<Channel> {
         ConfidentialityClient::new(self.channel.clone())
+    }
+
+    /// A client of the `Releases` service.
+    #[must_use]
+    pub fn releases(&self) -> ReleasesClient<Channel> {
+        ReleasesClient::new(self.channel.clone())
     }
 }
 

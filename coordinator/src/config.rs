@@ -157,6 +157,8 @@ pub struct Limits {
     pub requests_burst: u32,
     /// The timeout for calls other than streams.
     pub request_time: Duration,
+    /// The rate of all downloads of the grid's software together.
+    pub download_bytes_per_s: u64,
 }
 
 /// The upper limit of `suspension.rest_max`.
@@ -255,6 +257,7 @@ impl Config {
         let second = Duration::from_secs(1);
         let minute = Duration::from_secs(60);
         let too_short = "must be 1 s or more";
+        let too_slow = "must be 64 KiB or more";
         let zero = "must be greater than zero";
         let site = self.site.as_ref().and_then(SiteConfig::conflict);
         let (site_key, site_reason) = site.unwrap_or_default();
@@ -291,6 +294,7 @@ impl Config {
             (limits.requests_per_s == 0, "limits.requests_per_s", zero),
             (limits.requests_burst == 0, "limits.requests_burst", zero),
             (limits.request_time.is_zero(), "limits.request_time", zero),
+            (limits.download_bytes_per_s < 64 << 10, "limits.downloads_per_s", too_slow),
         ];
         checks.into_iter().find(|check| check.0).map(|(_, key, reason)| (key, reason))
     }
@@ -362,6 +366,7 @@ fn apply_defaults(raw: RawConfig) -> Config {
             requests_per_s: limits.requests_per_s.unwrap_or(1_000),
             requests_burst: limits.requests_burst.unwrap_or(4_000),
             request_time: span(limits.request_time, 30),
+            download_bytes_per_s: limits.downloads_per_s.map_or(10 << 20, |size| size.0),
         },
     }
 }

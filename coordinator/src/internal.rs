@@ -5,6 +5,7 @@
 use manyhands_store::postgres::Postgres;
 
 use crate::config::Config;
+use crate::serving::Coordinator;
 use crate::storage::Location;
 
 pub use crate::maintenance::backup::BackupError::NotOne as InvalidSource;
@@ -19,4 +20,11 @@ pub use crate::serving::site::announce_upload;
 pub fn backup_changes_format(config: &Config) -> bool {
     let url = Location::find(config).ok().and_then(|grid| grid.database.url().cloned());
     url.is_some_and(|url| matches!(Postgres::new(&url).is_current(), Ok(false)))
+}
+
+impl Coordinator {
+    /// Offers the running executable, which must be `manyhands`, to machines of its kind.
+    pub fn offer_own_program(&self) {
+        self.shared.releases.offer_own_program();
+    }
 }

@@ -27,6 +27,7 @@ use manyhands_core::peer::SignedCoordinators;
 use manyhands_core::query::{Answer, Query};
 use manyhands_core::store::StoreError;
 use manyhands_proto::identity::Identity;
+use manyhands_release::store::Store as ReleaseStore;
 use manyhands_site::{Community, RemoteControl, SessionStore};
 use manyhands_store::SqlStore;
 use tokio::sync::Notify;
@@ -81,6 +82,7 @@ pub(crate) struct Shared {
     pub(crate) peers: Peers,
     /// `None` if blobs are not shared between peers.
     pub(crate) origin: Option<Origin>,
+    pub(crate) releases: Arc<ReleaseStore>,
     pub(crate) community: Community,
     pub(crate) sessions: SessionStore,
     pub(crate) remote: RemoteControl,

@@ -97,7 +97,7 @@ class Check:
         self.data = self.windows.local / "manyhands/worker"
 
     def package(self, ending: str) -> Path:
-        return next(self.packages.glob(f"manyhands-*{ending}"))
+        return next(self.packages.glob(f"manyhands[-_]*{ending}"))
 
     def screenshot(self, name: str) -> None:
         run("import", "-window", "root", self.pictures / f"{name}.png")
@@ -152,8 +152,12 @@ class Check:
         return list(map(int, re.findall(r"resumed from a checkpoint.*step=(\d+)", text_of(log))))
 
     def install(self) -> None:
-        """The installer shows its first page, and installs silently."""
-        setup = self.package("-setup.exe")
+        """The join page's installer shows its first page, and installs silently."""
+        self.linux.manyhands("coordinator", "release", self.packages, "--unsigned",
+                             "--data", self.work / "grid")
+        download, _ = self.linux.join_page_buttons()
+        setup = self.work / Path(download).name
+        setup.write_bytes(self.linux.visit(download))
         installer = start(self.work / "setup.log", WINE, "wine", setup)
         wait_for("the installer", lambda: "manyhands-" in self.windows.wine("tasklist"))
         run("xdotool", "sleep", 3)
@@ -170,12 +174,12 @@ class Check:
         assert is_ok["slot"] and not is_ok["wall: files"] and not is_ok["wall: network"], findings
 
     def join(self) -> None:
-        """A link opens the consent page, and the worker starts only after consent."""
+        """The join page's link opens the consent page, and the worker starts only after it."""
         self.data.mkdir()
         (self.data / "settings.toml").write_text(SETTINGS, encoding="utf-16")
         # Wine's shell ignores a user's own URL handlers, so run the registered command directly.
         handler = self.windows.value(r"HKCU\Software\Classes\manyhands\shell\open\command", "")
-        self.windows.run_line(handler.replace("%1", self.linux.invite("worker")))
+        self.windows.run_line(handler.replace("%1", self.linux.join_page_buttons()[1]))
         page = wait_for("the consent page", self.windows.opened)[0]
         run(
             "chromium", "--headless", "--disable-gpu", "--disable-background-networking",

@@ -7,12 +7,15 @@ import subprocess
 import sys
 import tempfile
 import time
+import urllib.request
 from pathlib import Path
 from typing import Any, Callable, Optional, TypeVar
 
 ROOT = Path(__file__).resolve().parents[2]
 WINE = str(ROOT / "deploy/windows/wine.sh")
 TIMEOUT_SECONDS = float(os.environ.get("CHECK_TIMEOUT", 600))
+# The check has its own network namespace, so this port is free.
+SITE = "127.0.0.1:8080"
 T = TypeVar("T")
 
 
@@ -152,7 +155,9 @@ class Linux:
         self.work, self.program = work, program
         self.worker: Optional[subprocess.Popen[bytes]] = None
         data = work / "grid"
-        args = ["coordinator", "--data", data, "--listen", "127.0.0.1:0"]
+        (work / "grid.toml").write_text("open_enrolment = true\n")
+        args = ["coordinator", "--config", work / "grid.toml", "--data", data,
+                "--listen", "127.0.0.1:0", "--site", SITE]
         self.coordinator = start(work / "coordinator.log", program, *args)
         wait_for("the coordinator", (data / "address").exists)
         self.manyhands("join", self.invite("scientist"))
@@ -166,6 +171,17 @@ class Linux:
 
     def invite(self, role: str) -> str:
         return self.manyhands("invite", "--data", self.work / "grid", "--role", role)
+
+    def visit(self, path: str) -> bytes:
+        """Gets a page or file of the site, as a browser on Windows."""
+        headers = {"User-Agent": "Mozilla/5.0 (Windows NT 10.0; Win64; x64)"}
+        request = urllib.request.Request(f"http://{SITE}{path}", headers=headers)
+        with urllib.request.urlopen(request) as response:
+            return bytes(response.read())
+
+    def join_page_buttons(self) -> list[str]:
+        """The targets of the join page's main buttons."""
+        return re.findall('class="button main" href="(.*?)"', self.visit("/join").decode())
 
     def start_worker(self) -> None:
         args = ["worker", "--yes", "--config", self.work / "linux.toml"]

@@ -27,6 +27,8 @@ pub mod fortran;
 mod gcc_options;
 #[doc(hidden)]
 pub mod gfortran;
+mod install_advice;
+pub mod internal;
 mod invocation;
 #[doc(hidden)]
 pub mod ir;

@@ -25,10 +25,19 @@ pub fn create_once<E>(
     let mut lock_path = folder.clone().into_os_string();
     lock_path.push(".lock");
     let lock = File::create(lock_path);
-    if lock.as_ref().is_ok_and(|file| file.lock().is_ok()) && folder.is_dir() {
+    let is_locked = lock.as_ref().is_ok_and(|file| file.lock().is_ok());
+    if is_locked && folder.is_dir() {
         return Ok(folder);
     }
-    let staging = tempfile::tempdir_in(parent).map_err(|error| io_error(parent, error))?;
+    let prefix = format!(".{}.staging-", folder.file_name().unwrap_or_default().display());
+    if is_locked {
+        // These are from killed processes.
+        let entries = fs::read_dir(parent).into_iter().flatten().flatten();
+        let leftovers = entries.filter(|it| it.file_name().to_string_lossy().starts_with(&prefix));
+        leftovers.for_each(|it| drop(fs::remove_dir_all(it.path())));
+    }
+    let staging = tempfile::Builder::new().prefix(&prefix).tempdir_in(parent);
+    let staging = staging.map_err(|error| io_error(parent, error))?;
     match fs::rename(fill(staging.path())?, &folder) {
         // If the folder exists now, another process was faster.
         Err(error) if !folder.is_dir() => Err(io_error(&folder, error)),

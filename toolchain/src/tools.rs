@@ -8,6 +8,7 @@ use std::{env, fs, io};
 use thiserror::Error;
 
 use super::abi::{Abi, CLANG_SUBCOMMAND, TRIPLE_64};
+use super::install_advice::{InstallAdvice, LLVM_VERSION};
 
 /// A file that marks a folder of wrappers, so that our own search for tools skips it.
 pub(super) const MARKER: &str = ".manyhands-wrappers";
@@ -20,9 +21,6 @@ const SYSROOTS: [&str; 3] = ["/usr", "/usr/share/wasi-sysroot", "/usr/wasm32-was
 
 /// Target triples for WASI, newest first.
 const TRIPLES: [&str; 2] = ["wasm32-wasip1", "wasm32-wasi"];
-
-/// The oldest clang that compiles 64-bit programs.
-const CLANG_64_MIN: u32 = 22;
 
 /// The paths of a complete toolchain.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -48,11 +46,8 @@ pub struct Tools {
 pub enum Missing {
     /// No clang was found, or none has the WASI libraries.
     #[error(
-        "no usable clang for WebAssembly was found: {found}. Install one of these:\n\
-         \x20 Debian, Ubuntu   apt install clang-22 lld-22 llvm-22 wasi-libc \
-         libclang-rt-22-dev-wasm32 libc++-22-dev-wasm32 libc++abi-22-dev-wasm32   (or newer)\n\
-         \x20 any system       wasi-sdk, unpacked to /opt/wasi-sdk or to WASI_SDK_PATH\n\
-         \x20 Windows          run this command in WSL"
+        "no usable clang for WebAssembly was found: {found}; {}",
+        InstallAdvice::detect().compiler_32()
     )]
     Compiler {
         /// The compilers that were found, and the part that each lacks.
@@ -129,20 +124,27 @@ impl Tools {
     /// # Errors
     /// If a part is missing. The message says what to install.
     pub fn find(paths: &SearchPaths) -> Result<Self, Missing> {
-        Self::first(paths, |clang| Self::for_clang(clang, paths))
+        Self::first(paths.compilers(), |clang| Self::for_clang(clang, paths))
     }
 
-    /// Finds the first compiler for 64-bit programs, whose libraries are in `sysroot`.
+    /// Finds a compiler for 64-bit programs, whose libraries are in `sysroot`. The tested version
+    /// is preferred to newer ones.
     ///
     /// # Errors
     /// If a part is missing. The message says what to install.
     #[doc(hidden)]
     pub fn find_64(paths: &SearchPaths, sysroot: &Path) -> Result<Self, Missing> {
-        Self::first(paths, |clang| {
+        let version_in = |prefix: &Path| {
+            entries(&prefix.join("lib/clang")).iter().filter_map(|it| major_version(it)).max()
+        };
+        let mut compilers = paths.compilers();
+        compilers.sort_by_cached_key(|clang| {
+            installation(clang).ok().and_then(|it| version_in(&it)) != Some(LLVM_VERSION)
+        });
+        Self::first(compilers, |clang| {
             let prefix = installation(clang)?;
-            let folders = entries(&prefix.join("lib/clang"));
-            let version = folders.iter().filter_map(|it| major_version(it)).max();
-            let version = version.filter(|it| *it >= CLANG_64_MIN).ok_or("version 22 or newer")?;
+            let version = version_in(&prefix).filter(|it| *it >= LLVM_VERSION);
+            let version = version.ok_or("version 22 or newer")?;
             let archiver = paths.archiver(&prefix, version).ok_or("an `ar` (binutils or llvm)")?;
             let (clang, triple) = (clang.to_path_buf(), TRIPLE_64);
             let (headers, libraries) = (sysroot.join("include"), sysroot.join("lib").join(triple));
@@ -151,11 +153,11 @@ impl Tools {
     }
 
     fn first(
-        paths: &SearchPaths,
+        compilers: Vec<PathBuf>,
         complete: impl Fn(&Path) -> Result<Self, &'static str>,
     ) -> Result<Self, Missing> {
         let mut problems = Vec::new();
-        for clang in paths.compilers() {
+        for clang in compilers {
             match complete(&clang) {
                 Ok(tools) => return Ok(tools),
                 Err(part) => problems.push(format!("{} lacks {part}", clang.display())),
@@ -314,11 +316,29 @@ mod tests {
     }
 
     #[test]
+    fn tested_version_is_preferred_to_a_newer_one() {
+        let root = tempfile::tempdir().unwrap();
+        let install = |version: u32| {
+            let prefix = root.path().join(version.to_string());
+            fs::create_dir_all(prefix.join(format!("lib/clang/{version}"))).unwrap();
+            fs::create_dir(prefix.join("bin")).unwrap();
+            for program in [&format!("clang-{version}"), "wasm-ld", "llvm-ar"] {
+                fs::write(prefix.join("bin").join(program), "").unwrap();
+            }
+            prefix.join("bin")
+        };
+        let mut paths = SearchPaths { path: vec![install(21), install(23)], ..Default::default() };
+        assert_eq!(Tools::find_64(&paths, root.path()).unwrap().version, 23);
+        paths.path.push(install(22));
+        assert_eq!(Tools::find_64(&paths, root.path()).unwrap().version, 22);
+    }
+
+    #[test]
     fn error_names_the_missing_part() {
         for (file, part) in [("wasm-ld", "lld"), ("wasm32.a", "libclang-rt")] {
             let message = find(sdk(file).path()).unwrap_err().to_string();
             assert!(message.contains(part), "{message}");
-            assert!(message.contains("apt install clang"), "{message}");
+            assert!(message.contains(&InstallAdvice::detect().compiler_32()), "{message}");
         }
         let paths = SearchPaths { clang: Some("/nowhere/clang".into()), ..SearchPaths::default() };
         assert!(Tools::find(&paths).unwrap_err().to_string().contains("/nowhere/clang"));

@@ -1,21 +1,24 @@
 //! `manyhands coordinator`: run a grid.
 
+mod init;
 mod maintenance;
 mod meter;
 mod migrate;
 mod reconcile;
+mod release;
 mod storage;
 mod uploaded;
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use clap::Args;
+use clap::{Args, Subcommand};
 use manyhands_console::failure::Failure;
 use manyhands_console::signals::Signals;
 use manyhands_coordinator::{Config, Coordinator as Server, Network, SiteConfig};
 
-use self::maintenance::Action;
+use self::init::Init;
+use self::release::AddRelease;
 use self::storage::Storage;
 use crate::context::Context;
 use crate::parse::parse_value;
@@ -58,10 +61,20 @@ pub(crate) struct Coordinator {
     own_network: Vec<Network>,
 }
 
+#[derive(Debug, Subcommand)]
+enum Action {
+    Init(Init),
+    Release(AddRelease),
+    #[command(flatten)]
+    Maintain(maintenance::Action),
+}
+
 impl Coordinator {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         match self.action {
-            Some(action) => action.run(context).await,
+            Some(Action::Init(init)) => init.run(context.terminal),
+            Some(Action::Release(release)) => release.run(context).await,
+            Some(Action::Maintain(action)) => action.run(context).await,
             None => self.serve(context).await,
         }
     }
@@ -73,6 +86,7 @@ impl Coordinator {
         let mut signals = Signals::listen()?;
         let server =
             Server::start(config).await.map_err(Failure::failed)?.with_job_reader(uploaded::read);
+        server.offer_own_program();
         let (terminal, invite) = (context.terminal, server.invite().clone());
         terminal.note(&format!("listening on {}", server.address()));
         if let Some(site) = server.site() {

@@ -4,11 +4,13 @@
 
 use std::env;
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use clap::{Args, Subcommand};
 use manyhands_console::failure::Failure;
+
+use crate::context::Context;
 
 /// Build compiled Python packages for the sandbox
 #[derive(Debug, Args)]
@@ -41,27 +43,20 @@ enum Action {
 }
 
 impl Python {
-    pub(crate) fn run(&self) -> Result<(), Failure> {
+    pub(crate) fn run(&self, context: &Context) -> Result<(), Failure> {
         let (action, arguments) = match &self.action {
             Action::Add { packages } => ("add", &packages[..]),
             Action::List => ("list", &[][..]),
             Action::Remove { names } => ("remove", &names[..]),
         };
         let program = env::current_exe()?;
-        // pip installs this program beside the Python of its environment.
-        let names = ["python3", "python"];
-        let beside = names.map(|name| program.with_file_name(name));
-        let has_package = |python: &PathBuf| {
-            let mut probe = Command::new(python);
-            probe.args(["-c", "import manyhands._added"]).stderr(Stdio::null());
-            probe.status().is_ok_and(|it| it.success())
-        };
-        let Some(python) = beside.into_iter().chain(names.map(Into::into)).find(has_package) else {
+        let Some(python) = find_interpreter() else {
             return Err(Failure::failed("found no Python with the manyhands package")
                 .hint("activate the environment in which your scripts run"));
         };
         let mut command = Command::new(python);
         command.args(["-m", "manyhands._added", action]).args(arguments).env("MANYHANDS", program);
+        command.envs(context.profile_dir.iter().map(|dir| ("MANYHANDS_PROFILE", dir)));
         let message = format!("could not {action} the packages");
         match command.status()?.code() {
             Some(0) => Ok(()),
@@ -69,4 +64,19 @@ impl Python {
             _ => Err(Failure::failed(message)),
         }
     }
+}
+
+/// The first Python that has our package.
+pub(super) fn find_interpreter() -> Option<PathBuf> {
+    let names = ["python3", "python"];
+    // pip installs this program beside the Python of its environment.
+    let beside = env::current_exe().map(|program| names.map(|name| program.with_file_name(name)));
+    let mut candidates = beside.into_iter().flatten().chain(names.map(Into::into));
+    candidates.find(|python| succeeds(python, "import manyhands._added"))
+}
+
+pub(super) fn succeeds(python: &Path, code: &str) -> bool {
+    let mut probe = Command::new(python);
+    probe.args(["-c", code]).stdin(Stdio::null()).stderr(Stdio::null());
+    probe.status().is_ok_and(|it| it.success())
 }

@@ -12,9 +12,29 @@ use crate::process::{Process, stderr, stdout};
 
 const NEEDS_SERVERS: &str = "it needs servers; `deploy/cluster/check.sh` runs it";
 const NEEDS_RUNTIMES: &str = "it needs our Python runtimes; `.ci/full python` runs it";
+const NEEDS_RELEASE: &str = "it needs a release; `software` and `installing` make some";
+const NEEDS_SYSTEMD: &str = "it changes the machine; `new_grid` runs it in a folder";
 
 /// Commands that are not run here, and why.
-const SKIPPED: [(&str, &str); 37] = [
+const SKIPPED: &[(&str, &str)] = &[
+    (
+        "curl -fsSL https://grid.example.org/install.sh | sh -s -- worker --join 'manyhands://…'",
+        NEEDS_RELEASE,
+    ),
+    ("manyhands download all --to manyhands-release", NEEDS_RELEASE),
+    ("manyhands coordinator release ./manyhands-release --data grid", NEEDS_RELEASE),
+    ("sudo manyhands coordinator release --config /etc/manyhands/coordinator.toml", NEEDS_RELEASE),
+    (
+        "sudo manyhands coordinator init --kind public --config /etc/manyhands/coordinator.toml \
+         --replace --data /var/lib/manyhands-coordinator",
+        NEEDS_SYSTEMD,
+    ),
+    ("sudo systemctl enable --now manyhands-coordinator", "it changes the machine"),
+    (
+        "sudo manyhands invite --role scientist --data /var/lib/manyhands-coordinator",
+        "it needs the system's service",
+    ),
+    ("sudo manyhands site --data /var/lib/manyhands-coordinator", "it needs the system's service"),
     ("manyhands host approve 9 --data grid", "it needs a recovery code; `released` approves one"),
     ("manyhands python add astropy biopython", NEEDS_RUNTIMES),
     ("manyhands python add kernels.pyx", NEEDS_RUNTIMES),
@@ -69,10 +89,7 @@ const SKIPPED: [(&str, &str); 37] = [
     ),
     ("pip install cargo-zigbuild ziglang", "it needs the network"),
     ("sudo apt install binutils help2man rpm xz-utils zstd minisign", "it changes the machine"),
-    (
-        "manyhands update --from https://grid.example.org/releases --key RW…",
-        "it needs a release; `updating` makes some",
-    ),
+    ("manyhands update", NEEDS_RELEASE),
     ("manyhands update --undo", "it needs a release; `updating` makes some"),
     ("deploy/release.sh --key minisign.key", "it builds the program; `deploy/check.sh` packs one"),
     ("manyhands worker --join 'manyhands://…'", "it asks at a terminal; `consent` answers"),

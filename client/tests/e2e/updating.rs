@@ -1,70 +1,42 @@
 //! Automatic and manual updates of a worker.
 
 use std::env::consts::{ARCH, OS};
-use std::fmt::Write as _;
-use std::io::{BufRead as _, BufReader, Cursor, Read, Write as _};
+use std::io::{BufRead as _, BufReader, Read, Write as _};
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::{fs, thread};
 
-use minisign::KeyPair;
+use manyhands_test_support::release::{Release, as_user, file_names};
 use rustls::crypto::ring::default_provider;
 use rustls::pki_types::PrivatePkcs8KeyDer;
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
-use sha2::{Digest as _, Sha256};
 
 use crate::grid::Grid;
-use crate::process::{Process, stdout};
+use crate::process::{Process, assert_fails, stdout};
 
-/// A folder of releases, and their signing key.
-struct Releases {
-    folder: PathBuf,
-    pair: KeyPair,
+/// Writes the files of `deploy/release.sh` that a worker reads.
+fn publish(release: &Release, version: &str, program: &[u8]) {
+    let name = format!("manyhands-{version}-{ARCH}-{OS}.zst");
+    release.publish(&[(&name, &zstd::encode_all(program, 1).unwrap())]);
 }
 
-impl Releases {
-    fn new(folder: PathBuf) -> Self {
-        fs::create_dir(&folder).unwrap();
-        Self { folder, pair: KeyPair::generate_unencrypted_keypair().unwrap() }
-    }
-
-    /// Writes the files of `deploy/release.sh` that a worker reads.
-    fn publish(&self, version: &str, program: &[u8]) {
-        let packed = zstd::encode_all(program, 1).unwrap();
-        let mut list = String::new();
-        for byte in Sha256::digest(&packed) {
-            write!(list, "{byte:02x}").unwrap();
-        }
-        let name = format!("manyhands-{version}-{ARCH}-{OS}.zst");
-        writeln!(list, "  {name}").unwrap();
-        fs::write(self.folder.join(name), packed).unwrap();
-        self.sign(&list);
-    }
-
-    fn sign(&self, list: &str) {
-        let signature = minisign::sign(None, &self.pair.sk, Cursor::new(list), None, None).unwrap();
-        fs::write(self.folder.join("SHA256SUMS"), list).unwrap();
-        fs::write(self.folder.join("SHA256SUMS.minisig"), signature.into_string()).unwrap();
-    }
-
-    /// The worker settings that enable automatic updates from this folder.
-    fn settings(&self) -> String {
-        let (from, key) = (self.folder.to_string_lossy(), self.pair.pk.to_base64());
-        format!("[update]\nfrom = {from:?}\nkey = {key:?}\nautomatic = true\nevery = \"1 s\"\n")
-    }
+/// The worker settings that enable automatic updates from this release.
+fn update_settings(release: &Release) -> String {
+    let (from, key) = (release.folder.to_string_lossy(), release.key());
+    format!("[update]\nfrom = {from:?}\nkey = {key:?}\nautomatic = true\nevery = \"1 s\"\n")
 }
 
 /// Starts a worker from a copy of the executable, which an update may replace.
-fn worker(grid: &Grid, releases: &Releases) -> (PathBuf, Process) {
+fn worker(grid: &Grid, releases: &Release) -> (PathBuf, Process) {
     let program = grid.path("manyhands");
     fs::copy(env!("CARGO_BIN_EXE_manyhands"), &program).unwrap();
     let (invite, data) = (grid.invite(&["--role", "worker"]), grid.text("data"));
     let settings = format!(
         "invite = {invite:?}\ndata_dir = {data:?}\nslots = 1\nslot_memory = \"256 MiB\"\n\
          priority = \"inherited\"\nalways = true\n{}",
-        releases.settings()
+        update_settings(releases)
     );
     fs::write(grid.path("worker.toml"), settings).unwrap();
     let worker = start(&program, grid);
@@ -87,8 +59,8 @@ const BROKEN: &str =
 #[test]
 fn broken_version_is_rolled_back_and_the_worker_continues() {
     let grid = Grid::start();
-    let releases = Releases::new(grid.path("releases"));
-    releases.publish("9.0.0", BROKEN.as_bytes());
+    let releases = Release::new(grid.path("releases"));
+    publish(&releases, "9.0.0", BROKEN.as_bytes());
     let (program, worker) = worker(&grid, &releases);
     grid.wait_until(|grid| grid.path("data/refused-version").exists());
     let job = grid.submit(&grid.mersenne(521));
@@ -100,7 +72,7 @@ fn broken_version_is_rolled_back_and_the_worker_continues() {
 #[test]
 fn newer_version_is_installed_and_can_be_undone() {
     let grid = Grid::start();
-    let releases = Releases::new(grid.path("releases"));
+    let releases = Release::new(grid.path("releases"));
     // Fakes a newer release by patching the version number in this executable.
     let (current, newer) = (env!("CARGO_PKG_VERSION"), "9.1.0");
     let mut program = fs::read(env!("CARGO_BIN_EXE_manyhands")).unwrap();
@@ -109,7 +81,7 @@ fn newer_version_is_installed_and_can_be_undone() {
     for offset in offsets {
         program[offset..offset + current.len()].copy_from_slice(newer.as_bytes());
     }
-    releases.publish(newer, &program);
+    publish(&releases, newer, &program);
     let (path, worker) = worker(&grid, &releases);
     let engine = format!("manyhands {newer}");
     grid.wait_until(|grid| {
@@ -142,19 +114,42 @@ fn newer_version_is_installed_and_can_be_undone() {
 #[test]
 fn release_without_a_build_for_this_system_is_reported() {
     let grid = Grid::stopped("");
-    let releases = Releases::new(grid.path("releases"));
-    releases.sign("00  manyhands-9.0.0-other-system.zst\n");
-    let (from, key) = (grid.text("releases"), releases.pair.pk.to_base64());
+    let releases = Release::new(grid.path("releases"));
+    releases.publish(&[("manyhands-9.0.0-other-system.zst", b"")]);
+    let (from, key) = (grid.text("releases"), releases.key());
     let printed = grid.fails(1, &["update", "--check", "--from", &from, "--key", &key]);
     assert!(printed.contains("no build for this system"), "{printed}");
+}
+
+#[test]
+fn newest_intact_build_for_this_system_is_installed() {
+    let grid = Grid::stopped("");
+    let releases = Release::new(grid.path("releases"));
+    let packed = zstd::encode_all(BROKEN.as_bytes(), 1).unwrap();
+    let [older, newest] = ["0.10.0", "9.0.0"].map(|it| format!("manyhands-{it}-{ARCH}-{OS}.zst"));
+    let other = "manyhands-10.0.0-other-system.zst";
+    releases.publish(&[(&older, b"older"), (&newest, &packed), (other, b"other")]);
+    fs::create_dir(grid.path("bin")).unwrap();
+    let program = grid.path("bin/manyhands");
+    fs::copy(env!("CARGO_BIN_EXE_manyhands"), &program).unwrap();
+    let line = format!("bin/manyhands update --from releases --key {}", releases.key());
+    let update = || as_user(&grid.path(""), &line).output().unwrap();
+
+    fs::write(releases.folder.join(&newest), &packed[1..]).unwrap();
+    assert_fails(&update(), 1, "truncated or altered");
+    assert_eq!(file_names(&grid.path("bin")), ["manyhands"]);
+    fs::write(releases.folder.join(&newest), &packed).unwrap();
+    assert!(update().status.success());
+    assert_eq!(fs::read_to_string(program).unwrap(), BROKEN);
+    assert_eq!(file_names(&grid.path("bin")), ["manyhands", "manyhands.before"]);
 }
 
 /// The host name has no address: only the proxy, which is also the server, can serve the release.
 #[test]
 fn updater_uses_the_proxy_of_the_settings_and_the_systems_authorities() {
     let grid = Grid::stopped("");
-    let releases = Releases::new(grid.path("releases"));
-    releases.publish("9.0.0", BROKEN.as_bytes());
+    let releases = Release::new(grid.path("releases"));
+    publish(&releases, "9.0.0", BROKEN.as_bytes());
     let identity = rcgen::generate_simple_self_signed(["releases.invalid".to_owned()]).unwrap();
     fs::write(grid.path("authority.pem"), identity.cert.pem()).unwrap();
     let key = PrivatePkcs8KeyDer::from(identity.signing_key.serialize_der());
@@ -163,7 +158,7 @@ fn updater_uses_the_proxy_of_the_settings_and_the_systems_authorities() {
     let tls =
         Arc::new(tls.with_single_cert(vec![identity.cert.der().clone()], key.into()).unwrap());
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let (proxy, key) = (listener.local_addr().unwrap(), releases.pair.pk.to_base64());
+    let (proxy, key) = (listener.local_addr().unwrap(), releases.key());
     let settings = format!(
         "proxy = 'http://{proxy}'\nupdate = {{ from = 'https://releases.invalid', key = '{key}' }}"
     );

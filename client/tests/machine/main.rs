@@ -11,6 +11,8 @@ mod chaos;
 mod consent;
 #[cfg(target_os = "linux")]
 mod disk;
+#[cfg(target_os = "linux")]
+mod installing;
 mod page;
 #[cfg(target_os = "linux")]
 mod proxy;
@@ -28,6 +30,9 @@ fn main() -> std::process::ExitCode {
         consent::join_page_offers_the_download_for_the_visitors_system,
         consent::worker_joins_only_after_consent_in_the_browser,
         disk::full_disk_is_named_and_deleting_a_job_frees_it,
+        installing::line_of_the_join_page_leads_to_an_accepted_unit_and_updates,
+        installing::bad_or_killed_download_installs_nothing,
+        installing::full_disk_installs_nothing,
         cgroup::worker_creates_child_cgroups_and_removes_them,
         cgroup::doctor_reports_whether_the_cgroup_is_delegated,
         page::page_updates_live_and_accepts_commands,

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! about.md, about.de.md      the project's description, and its German version
+//! privacy.md, privacy.de.md  the privacy notice
 //! news/2026-12-23 Title.md   a news item, named by its date and title
 //! logo.svg, logo.png         shown beside the project's name
 //! anything.png               an image, which texts link to as files/anything.png
@@ -16,6 +17,9 @@ const TEXT_BYTES_MAX: u64 = 1 << 20;
 
 /// The maximum number of entries that are read from the news folder.
 const NEWS_MAX: usize = 1_000;
+
+/// The name of the text with the privacy notice.
+pub(crate) const PRIVACY: &str = "privacy";
 
 /// Media types by file extension.
 const IMAGE_TYPES: [(&str, &str); 6] = [
@@ -42,11 +46,17 @@ pub(crate) struct NewsItem {
 }
 
 impl Content {
-    /// The project's description, if the operator wrote one.
-    pub(crate) fn about(&self, language: &str) -> Option<String> {
-        [&format!("about.{language}.md"), "about.md"]
-            .iter()
-            .find_map(|name| read(&self.folder.join(name)))
+    /// A text such as `about`, in `language` if there is a translation.
+    pub(crate) fn text(&self, name: &str, language: &str) -> Option<String> {
+        self.text_paths(name, language).iter().find_map(|path| read(path))
+    }
+
+    pub(crate) fn has_text(&self, name: &str, language: &str) -> bool {
+        self.text_paths(name, language).iter().any(|path| path.is_file())
+    }
+
+    fn text_paths(&self, name: &str, language: &str) -> [PathBuf; 2] {
+        [format!("{name}.{language}.md"), format!("{name}.md")].map(|name| self.folder.join(name))
     }
 
     /// An image's path and media type.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io::Write;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::stream::BoxStream;
@@ -24,6 +25,7 @@ use manyhands_proto::invite::Invite;
 use manyhands_proto::v1;
 use manyhands_proto::v1::admin_server::Admin;
 use manyhands_proto::v1::jobs_server::Jobs;
+use manyhands_release::store::Store as ReleaseStore;
 use manyhands_store::SqlStore;
 use tokio::sync::mpsc;
 use tokio_util::task::TaskTracker;
@@ -138,6 +140,9 @@ pub struct GridInfo {
     pub balancers: LoadBalancers,
     /// Tracks the tasks that the coordinator waits for at shutdown.
     pub tasks: TaskTracker,
+    /// The software that the grid hands out.
+    #[doc(hidden)]
+    pub releases: Arc<ReleaseStore>,
 }
 
 /// A browser tab's WebSocket, as decoded messages.

@@ -7,6 +7,7 @@ use manyhands_core::internal::access::rules;
 use maud::{DOCTYPE, Markup, html};
 use tonic::{Code, Status};
 
+use crate::content::PRIVACY;
 use crate::context::Context;
 use crate::widgets::{link, nav_link};
 
@@ -29,7 +30,13 @@ pub(crate) fn page(cx: &Context, title: &str, content: &Markup) -> Response {
             (content)
         }
         footer {
-            p { (cx.format("Computed by volunteers, with Manyhands {}.", &[version])) }
+            p {
+                (cx.format("Computed by volunteers, with Manyhands {}.", &[version]))
+                @if cx.may(rules::DOWNLOAD) { " " a href="/releases/" { (cx.t("Downloads")) } }
+                @if cx.site.content.has_text(PRIVACY, &cx.language.code) {
+                    " · " a href="/privacy" { (cx.t("Privacy notice")) }
+                }
+            }
             nav aria-label=(cx.t("Languages")) {
                 @for language in &cx.site.languages.0 {
                     @let is_current = language.code == cx.language.code;

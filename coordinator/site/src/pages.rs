@@ -12,6 +12,8 @@ pub(super) mod ledger;
 pub(super) mod login;
 pub(super) mod news;
 pub(super) mod operate;
+pub(super) mod privacy;
+pub(super) mod releases;
 pub(super) mod showcase;
 pub(super) mod stats;
 pub(super) mod submit;

@@ -15,8 +15,8 @@ use crate::guard::Guard;
 use crate::pages::job::{actions, archive, page, results};
 use crate::pages::operate::{health, history, hosts, invites, scientists};
 use crate::pages::{
-    assets, compute, counters, home, jobs, join, leaderboards, ledger, login, news, showcase,
-    stats, submit, volunteer,
+    assets, compute, counters, home, jobs, join, leaderboards, ledger, login, news, privacy,
+    releases, showcase, stats, submit, volunteer,
 };
 use crate::{Context, PageResult, SiteState, guard, layout};
 
@@ -45,6 +45,12 @@ macro_rules! routes {
 const ROUTES: &[Route] = routes! {
     GET "/" home::page;
     GET "/join" join::page;
+    GET "/privacy" privacy::page;
+    GET "/install.sh" releases::install_script;
+    GET "/releases" releases::page;
+    GET "/releases/" releases::page;
+    GET "/releases/{name}" releases::file::serve;
+    GET "/releases/{version}/{name}" releases::file::serve;
     GET "/compute" compute::page;
     GET "/compute/socket" compute::socket::upgrade;
     GET "/compute/{version}/{name}" compute::file;

@@ -113,4 +113,5 @@ pub(super) struct Limits {
     pub(super) requests_per_s: Option<u32>,
     pub(super) requests_burst: Option<u32>,
     pub(super) request_time: Option<Span>,
+    pub(super) downloads_per_s: Option<Size>,
 }

@@ -11,6 +11,7 @@ mod discovery;
 mod jobs;
 mod ledger;
 mod peers;
+mod releases;
 mod site;
 mod transfers;
 mod types;
@@ -27,6 +28,7 @@ use manyhands_proto::v1::jobs_server::JobsServer;
 use manyhands_proto::v1::ledger_server::LedgerServer;
 use manyhands_proto::v1::peers_server::PeersServer;
 use manyhands_proto::v1::plans_server::PlansServer;
+use manyhands_proto::v1::releases_server::ReleasesServer;
 use manyhands_proto::v1::site_server::SiteServer;
 use manyhands_proto::v1::tracker_server::TrackerServer;
 use manyhands_proto::v1::transfers_server::TransfersServer;
@@ -62,6 +64,7 @@ pub(crate) fn routes(shared: &Arc<Shared>) -> Routes {
         .add_service(service!(WhereaboutsServer, discovery::Discovery, max))
         .add_service(service!(PeersServer, peers::PeerService, manyhands_swarm::MESSAGE_BYTES_MAX))
         .add_service(service!(ClusterServer, cluster::ClusterService, FRAME_BYTES_MAX))
+        .add_service(service!(ReleasesServer, releases::Releases, max))
         .add_service(service!(SiteServer, site::Site, max))
         .add_service(service!(AdminServer, Admin, max))
 }

@@ -30,7 +30,7 @@ use crate::storage::folder::DataFolder;
 /// data folder.
 #[derive(Debug)]
 pub struct Coordinator {
-    pub(super) shared: Arc<Shared>,
+    pub(crate) shared: Arc<Shared>,
     pub(super) backend: Backend,
     pub(super) incoming: Incoming,
     pub(super) monitor: Option<TcpListener>,

@@ -82,6 +82,7 @@ impl SiteServer {
             message_bytes_max: config.limits.message_bytes_max,
             balancers: config.balancers(),
             tasks: shared.tasks.clone(),
+            releases: Arc::clone(&shared.releases),
         };
         let (jobs, admin) = (Jobs(Arc::clone(shared)), Admin(Arc::clone(shared)));
         let grid = Adapter { shared: Arc::clone(shared), jobs, admin, reader, job_reader };

@@ -22,6 +22,7 @@ use manyhands_net::link::{
 };
 use manyhands_proto::identity::{Identity, PublicKey};
 use manyhands_proto::invite::Invite;
+use manyhands_release::store::Store as ReleaseStore;
 use manyhands_site::{Community, RemoteControl, SessionStore, Site};
 use manyhands_store::SqliteStore;
 use manyhands_store::postgres::DatabaseUrl;
@@ -105,16 +106,20 @@ fn check_blob_owner(blobs: &Blobs, database: &Database) -> Result<(), StorageErr
     }
 }
 
+fn count_start(folder: &DataFolder, at: Timestamp) -> Result<Start, FolderError> {
+    let path = folder.path(STARTS);
+    let number = starts::number(&path, at);
+    Ok(Start { at, number: number.map_err(|source| FolderError::Unusable { path, source })? })
+}
+
 async fn open(config: Config) -> Result<Coordinator, RunError> {
     let folder = DataFolder::open(&config.data_dir)?;
     let Storage { identity, database, blobs, secrets } = Storage::open(&config, &folder)?;
     let key = identity.public_key();
     let started_at = clock::now();
     let record_file = folder.path(COORDINATORS);
-    let starts_file = folder.path(STARTS);
     let record = project::import_record(config.record.as_deref(), &record_file, key, started_at)?;
-    let start = starts::number(&starts_file, started_at)
-        .map_err(|source| FolderError::Unusable { path: starts_file, source })?;
+    let start = count_start(&folder, started_at)?;
     let store = database.url().is_none().then(|| open_store(&config, &folder)).transpose()?;
     check_blob_owner(&blobs, &database)?;
 
@@ -135,8 +140,7 @@ async fn open(config: Config) -> Result<Coordinator, RunError> {
     let uptime = UptimeTracker::load(&database.reader()?).map_err(StorageError::from)?;
 
     let public = public_address(&config, &invite);
-    let peers =
-        Peers::new(&identity, public, record, hosts_max, Start { at: started_at, number: start });
+    let peers = Peers::new(&identity, public, record, hosts_max, start);
     let (percent, has_swarm) = (config.peers.budget_percent, config.peers.share && !config.plain);
     let origin = has_swarm.then(|| Origin::new(&identity, peers.tracker(), blobs.clone(), percent));
     let LocalState { hub, metrics, is_paused, draining } = local;
@@ -146,6 +150,7 @@ async fn open(config: Config) -> Result<Coordinator, RunError> {
         sessions,
         uploads: UploadBudgets::new(config.uploads.daily),
         upload_waits: UploadWaits::default(),
+        releases: Arc::new(ReleaseStore::new(&config.data_dir, config.limits.download_bytes_per_s)),
         uptime,
         refused_blobs: Default::default(),
         sweep_requested: tokio::sync::Notify::new(),

@@ -7,6 +7,7 @@ use std::io;
 use manyhands_net::link::LinkError;
 use manyhands_os::advice;
 use manyhands_proto::version;
+use manyhands_release::ReleaseError;
 use tonic::{Code, Status};
 
 use crate::mirror::MirrorError;
@@ -91,6 +92,15 @@ impl From<Status> for Failure {
             Code::Unimplemented => Self::failed(version::unknown_call(&status))
                 .hint("ask the operator to update the coordinator"),
             _ => Self::failed(message),
+        }
+    }
+}
+
+impl From<ReleaseError> for Failure {
+    fn from(error: ReleaseError) -> Self {
+        match error {
+            ReleaseError::Key => Self::bad_input(error),
+            _ => Self::failed(error),
         }
     }
 }

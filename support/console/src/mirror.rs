@@ -1,5 +1,7 @@
 //! Reads release files from a folder or a web server.
 
+mod source;
+
 use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::PathBuf;
@@ -9,9 +11,11 @@ use std::time::Duration;
 use manyhands_core::internal::expand_home;
 use manyhands_net::link::Proxy;
 use manyhands_os::advice;
+use ureq::config::ConfigBuilder;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
+use ureq::typestate::AgentScope;
 
-/// Time limit for one download. The largest file is about 15 MB.
+/// Time limit for a download that cannot resume.
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
 /// Time limit for connecting, and for receiving the response headers.
@@ -72,8 +76,19 @@ impl Mirror {
     }
 }
 
-/// Tries a direct connection if the proxy fails, so local servers need no proxy exception.
 fn fetch(address: &str, proxy: Option<&Proxy>, bytes_max: u64) -> Result<Vec<u8>, ureq::Error> {
+    through(proxy, |config| {
+        let agent = config.timeout_global(Some(DOWNLOAD_TIMEOUT)).build().new_agent();
+        agent.get(address).call()?.body_mut().with_config().limit(bytes_max).read_to_vec()
+    })
+}
+
+/// Makes a request. Tries a direct connection if the proxy fails, so local servers need no proxy
+/// exception.
+fn through<T>(
+    proxy: Option<&Proxy>,
+    request: impl Fn(ConfigBuilder<AgentScope>) -> Result<T, ureq::Error>,
+) -> Result<T, ureq::Error> {
     let proxy = match proxy {
         Some(proxy) => proxy.url().map(ureq::Proxy::new).transpose()?,
         None => ureq::Proxy::try_from_env(),
@@ -82,11 +97,9 @@ fn fetch(address: &str, proxy: Option<&Proxy>, bytes_max: u64) -> Result<Vec<u8>
         let config = ureq::Agent::config_builder()
             .tls_config(tls())
             .proxy(proxy)
-            .timeout_global(Some(DOWNLOAD_TIMEOUT))
             .timeout_connect(Some(RESPONSE_TIMEOUT))
             .timeout_recv_response(Some(RESPONSE_TIMEOUT));
-        let mut response = config.build().new_agent().get(address).call()?;
-        response.body_mut().with_config().limit(bytes_max).read_to_vec()
+        request(config)
     };
     match proxy {
         Some(proxy) => get(Some(proxy)).or_else(|error| get(None).map_err(|_direct| error)),

@@ -4,7 +4,7 @@ use std::io::{self, BufRead as _, Read as _, Write as _};
 
 use crate::terminal::render;
 
-const ANSWER_BYTES_MAX: u64 = 64;
+const ANSWER_BYTES_MAX: u64 = 1_024;
 
 /// Asks a yes/no question. Anything but `y` or `yes` counts as no.
 pub fn confirm(question: &str) -> io::Result<bool> {

@@ -175,6 +175,9 @@ pub fn evidence(bytes: &[u8]) {
 /// Text that users type, paste or save in files.
 pub fn texts(bytes: &[u8]) {
     drop(saved::decode(bytes.to_vec()));
+    let list = manyhands_release::List::parse(bytes.to_vec(), None);
+    assert!(list.files.keys().all(|name| !name.starts_with('.') && !name.contains(['/', '\\'])));
+    assert!(list.versions().all(|version| version.to_string().parse() == Ok(version)));
     for columns in [Vec::new(), vec!["a".to_owned(), "b".to_owned()]] {
         let rows = stage::read_items(bytes, &columns).unwrap_or_default();
         assert!(rows.iter().all(|row| row.len() == columns.len().max(1)));

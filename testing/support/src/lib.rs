@@ -23,6 +23,8 @@ pub mod messages;
 #[cfg(unix)]
 pub mod process;
 pub mod random;
+#[cfg(all(unix, feature = "release"))]
+pub mod release;
 pub mod servers;
 #[cfg(feature = "worker")]
 pub mod slots;

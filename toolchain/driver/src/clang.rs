@@ -14,8 +14,9 @@ use manyhands_toolchain::arguments::output;
 use manyhands_toolchain::boinc;
 use manyhands_toolchain::diagnostics::{FIX_IT, Findings};
 use manyhands_toolchain::dialect::{self, is_feature_test};
+use manyhands_toolchain::internal::InstallAdvice;
 
-use super::compiler::{Compiler, for_linker};
+use super::compiler::{Compiler, for_linker, untested_warning};
 use super::corrections::Corrections;
 use super::journal::{self, Entry};
 use super::overrides::{self, Intercepted, Trace};
@@ -124,11 +125,14 @@ pub(super) fn warn_about_options(compiler: &Compiler, args: &[OsString], is_link
         );
     }
     if compiler.is_fallback && !is_feature_test(args) {
-        caveats.push(
+        caveats.push(format!(
             "`long` and pointers have 32 bits, because 64-bit programs need clang 22 or newer; \
-             install that, or pass -m32"
-                .to_owned(),
-        );
+             pass -m32, or {}",
+            InstallAdvice::detect().compiler()
+        ));
+    }
+    if compiler.abi() == Abi::Lp64 && !is_feature_test(args) {
+        caveats.extend(untested_warning(&compiler.tools));
     }
     warn_once(caveats, is_link);
 }

@@ -7,8 +7,9 @@ use std::path::{Path, PathBuf};
 use manyhands_console::failure::Failure;
 use manyhands_toolchain::abi::{Abi, M32_VARIABLE};
 use manyhands_toolchain::arguments::{Exceptions, Plan, Target};
+use manyhands_toolchain::internal::{InstallAdvice, LLVM_VERSION};
 use manyhands_toolchain::library::Store;
-use manyhands_toolchain::tools::{SearchPaths, Tools};
+use manyhands_toolchain::tools::{Missing, SearchPaths, Tools};
 use manyhands_toolchain::{sysroot, sysroot64, wrappers};
 
 /// Forces WebAssembly exceptions, even if the sandbox does not support them.
@@ -39,11 +40,12 @@ impl Compiler {
         if whole_build.or_else(|| Abi::requested(args)) == Some(Abi::Ilp32) {
             return Self::find_32(args, &paths);
         }
-        match Tools::find_64(&paths, &sysroot64::folder(&cache)) {
+        match find_64(&paths, &cache) {
             Ok(tools) => {
                 let sysroot = super::sysroot::ensure(&tools, &cache, release_files)?;
                 Ok(Self { tools, exceptions: Exceptions::Caught, sysroot, is_fallback: false })
             }
+            Err(missing) if Tools::find(&paths).is_err() => Err(missing),
             Err(_missing) => Ok(Self { is_fallback: true, ..Self::find_32(args, &paths)? }),
         }
     }
@@ -89,6 +91,27 @@ impl Compiler {
         options.push("--end-no-unused-arguments".into());
         Ok(options)
     }
+}
+
+/// Finds the compiler for 64-bit programs.
+pub(super) fn find_64(paths: &SearchPaths, cache: &Path) -> Result<Tools, Failure> {
+    let tools = Tools::find_64(&paths.preferring_installed(cache), &sysroot64::folder(cache));
+    tools.map_err(|Missing::Compiler { found }| {
+        Failure::failed(format!("no usable clang for WebAssembly was found: {found}"))
+            .hint(InstallAdvice::detect().compiler())
+    })
+}
+
+/// The warning about a compiler that is newer than the tested one.
+pub(super) fn untested_warning(tools: &Tools) -> Option<String> {
+    let version = tools.version;
+    (version > LLVM_VERSION).then(|| {
+        format!(
+            "clang {version} is untested, so compare results with `manyhands check`; to use clang \
+             {LLVM_VERSION}, {}",
+            InstallAdvice::detect().compiler()
+        )
+    })
 }
 
 /// The folder that caches sysroots and libraries.

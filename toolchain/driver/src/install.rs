@@ -16,7 +16,7 @@ use manyhands_toolchain::staging::create_once;
 
 use super::compiler::Compiler;
 use super::download::{self, FILE_BYTES_MAX, cannot_write, has_digest, read_verified};
-use super::{libcxx, sysroot};
+use super::{libcxx, llvm, sysroot};
 
 /// The caller's build variables, which must not affect a library that all builds share.
 const CLEARED: &str = "\
@@ -32,6 +32,7 @@ pub(super) struct Request<'a> {
     libraries: Vec<&'static Library>,
     has_libcxx: bool,
     has_sysroot: bool,
+    has_compiler: bool,
     /// The values of `--from`.
     archives: Vec<&'a Path>,
 }
@@ -39,7 +40,8 @@ pub(super) struct Request<'a> {
 impl<'a> Request<'a> {
     pub(super) fn parse(arguments: &'a [OsString]) -> Result<Self, Failure> {
         let usage = |problem: String| {
-            let names = library::all().map(|it| it.name).chain([sysroot::NAME, libcxx::NAME]);
+            let names =
+                library::all().map(|it| it.name).chain([llvm::NAME, sysroot::NAME, libcxx::NAME]);
             let names = names.collect::<Vec<_>>().join(", ");
             Failure::bad_input(problem).hint(format!("available libraries: {names}"))
         };
@@ -56,6 +58,8 @@ impl<'a> Request<'a> {
                 request.archives.push(Path::new(archive));
             } else if argument == libcxx::NAME {
                 request.has_libcxx = true;
+            } else if argument == llvm::NAME {
+                request.has_compiler = true;
             } else if argument == sysroot::NAME {
                 request.has_sysroot = true;
             } else {
@@ -65,10 +69,19 @@ impl<'a> Request<'a> {
                 request.libraries.extend(library.dependencies().chain([library]));
             }
         }
-        if request.libraries.is_empty() && !request.has_libcxx && !request.has_sysroot {
+        if !request.has_libraries() && !request.has_compiler {
             return Err(usage("--install needs the name of a library".to_owned()));
         }
         Ok(request)
+    }
+
+    pub(super) const fn has_libraries(&self) -> bool {
+        self.has_libcxx || self.has_sysroot || !self.libraries.is_empty()
+    }
+
+    /// Installs the compiler, if it was requested.
+    pub(super) fn install_compiler(&self, cache: &Path) -> Result<(), Failure> {
+        if self.has_compiler { llvm::install(cache, &self.archives) } else { Ok(()) }
     }
 
     pub(super) const fn is_only_libcxx(&self) -> bool {

@@ -12,14 +12,17 @@ mod debug_info;
 mod download;
 mod fortran;
 mod install;
+pub mod internal;
 mod invocation;
 mod ir_passes;
 mod journal;
 mod kernel_headers;
 mod libcxx;
+mod llvm;
 mod output;
 mod overrides;
 mod queries;
+mod release_file;
 mod setup;
 mod simde;
 mod sysroot;
@@ -53,8 +56,8 @@ pub struct Cc {
     /// Run a build command, such as `make`, with this compiler instead of gcc, g++ and gfortran
     #[arg(long, value_name = "COMMAND", num_args = 1..)]
     run: Vec<OsString>,
-    /// Build and install libraries for all later builds: zlib, bzip2, xz, gmp, mpfr, gsl, fftw,
-    /// eigen, boost, openblas, lapack, sysroot, libc++
+    /// Install the compiler or libraries for all later builds, without root: compiler, sysroot,
+    /// zlib, bzip2, xz, gmp, mpfr, gsl, fftw, eigen, boost, openblas, lapack, libc++
     #[arg(long, value_name = "LIBRARY", num_args = 1..)]
     install: Vec<String>,
     /// With --install: use this archive instead of downloading it

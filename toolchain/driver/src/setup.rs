@@ -61,13 +61,17 @@ impl Setup {
             Action::Install(arguments) => Request::parse(arguments)?,
             Action::PrintEnv | Action::Run(_) => Request::default(),
         };
+        let is_install = matches!(self.action, Action::Install(_));
+        request.install_compiler(&cache()?)?;
+        if is_install && !request.has_libraries() {
+            return Ok(ExitCode::SUCCESS);
+        }
         let mut options = self.modifiers.clone();
         // Only 32-bit programs use libc++.
         options.extend(request.is_only_libcxx().then(|| "-m32".into()));
         // This also installs the sysroot, before a parallel build needs it.
         let (compiler, cache) = (Compiler::find_with(&options, request.release_files())?, cache()?);
         // The recipes must know the ABI even if it is only a fallback.
-        let is_install = matches!(self.action, Action::Install(_));
         options.extend((is_install && compiler.is_fallback).then(|| "-m32".into()));
         let tools = &compiler.tools;
         let environment =

@@ -1,4 +1,5 @@
-//! Installs the 64-bit sysroot on first use: from a release file if there is one, else from source.
+//! Installs the 64-bit sysroot on first use: from a release file if one is here or can be
+//! downloaded, else from source.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -11,6 +12,7 @@ use manyhands_toolchain::sysroot64::{self, ID_FILE};
 use manyhands_toolchain::tools::Tools;
 
 use super::download::{cannot_write, shell};
+use super::release_file;
 
 /// The name that `--install` takes.
 pub(super) const NAME: &str = "sysroot";
@@ -30,6 +32,16 @@ pub(super) fn ensure(tools: &Tools, cache: &Path, supplied: &[&Path]) -> Result<
         } else if let Some(Err(problem)) = shipped_file().map(|file| unpack(&file, &sysroot)) {
             Terminal::detect().note(&format!("manyhands cc: warning: {problem}"));
         }
+        if !sysroot.exists()
+            && let Some(file) = release_file::download(NAME)?
+        {
+            release_file::unpack(&file, &sysroot)
+                .map_err(|it| Failure::failed(unusable(&file, &it)))?;
+            // A build from source can have a release's version number, but other libraries.
+            if let Err(problem) = check_id(&file, &sysroot) {
+                Terminal::detect().note(&format!("manyhands cc: warning: {problem}"));
+            }
+        }
         if !sysroot.exists() {
             build(tools, staging, &sysroot)?;
         }
@@ -37,7 +49,7 @@ pub(super) fn ensure(tools: &Tools, cache: &Path, supplied: &[&Path]) -> Result<
     })
 }
 
-fn shipped_file() -> Option<PathBuf> {
+pub(super) fn shipped_file() -> Option<PathBuf> {
     let executable = env::current_exe().and_then(fs::canonicalize).ok()?;
     let files = RELEASE_FOLDERS.map(|folder| executable.with_file_name(folder).join(RELEASE_FILE));
     files.into_iter().find(|file| file.is_file())
@@ -57,25 +69,28 @@ fn unpack_any(files: &[&Path], sysroot: &Path) -> Result<(), Failure> {
 
 /// Unpacks a release file. After a failure, the folder `sysroot` does not exist.
 fn unpack(file: &Path, sysroot: &Path) -> Result<(), String> {
-    let unpack = || {
-        let file = fs::canonicalize(file).map_err(|error| error.to_string())?;
-        fs::create_dir(sysroot).map_err(|error| error.to_string())?;
-        shell(r#"tar -xzf "$1" --no-same-owner --strip-components=1"#, &[&file], sysroot)?;
-        let is_ours =
-            fs::read_to_string(sysroot.join(ID_FILE)).is_ok_and(|it| it == sysroot64::id());
-        if is_ours { Ok(()) } else { Err("it is not the sysroot of this release".to_owned()) }
-    };
-    unpack().map_err(|problem| {
-        drop(fs::remove_dir_all(sysroot));
-        format!("cannot use {}: {problem}", file.display())
-    })
+    release_file::unpack(file, sysroot).map_err(|problem| unusable(file, &problem))?;
+    check_id(file, sysroot)
+}
+
+/// Removes the unpacked `sysroot` unless it is this program's.
+fn check_id(file: &Path, sysroot: &Path) -> Result<(), String> {
+    if fs::read_to_string(sysroot.join(ID_FILE)).is_ok_and(|it| it == sysroot64::id()) {
+        return Ok(());
+    }
+    drop(fs::remove_dir_all(sysroot));
+    Err(unusable(file, "it is not the sysroot of this release"))
+}
+
+fn unusable(file: &Path, problem: &str) -> String {
+    format!("cannot use {}: {problem}", file.display())
 }
 
 fn build(tools: &Tools, staging: &Path, sysroot: &Path) -> Result<(), Failure> {
     let failed = |problem: &str| {
         Failure::failed(format!("cannot build the system libraries: {problem}")).hint(format!(
-            "run `manyhands cc --install {NAME} --from {RELEASE_FILE}` with that file of the \
-             release, or compile with -m32"
+            "run `manyhands download {NAME} --from LOCATION` with a release's folder or URL, or \
+             `manyhands cc --install {NAME} --from {RELEASE_FILE}`"
         ))
     };
     let nm = tools.binary_tool("nm").ok_or_else(|| failed("llvm-nm is missing"))?;

@@ -10,6 +10,7 @@ use manyhands_console::signals::Signals;
 use manyhands_core::base::quantity;
 use manyhands_core::base::time::Span;
 use manyhands_proto::invite::Invite;
+use manyhands_release::Version;
 use manyhands_worker::config::{Config, Mode, ProjectConfig, RawConfig, RawProject, Slots};
 use manyhands_worker::consent::ConsentMethod;
 use manyhands_worker::control::Status;
@@ -23,7 +24,6 @@ use crate::join::Join;
 use crate::settings::{apply_proxy, data_dir, read_config, read_folder_settings, slot_program};
 use crate::status_log::print_changes;
 use crate::update::program::Installed;
-use crate::update::release::Version;
 use crate::update::trial::{self, TrialOutcome};
 use crate::update::watch::UpdateChecker;
 #[cfg(windows)]

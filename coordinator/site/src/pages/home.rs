@@ -28,7 +28,7 @@ pub(crate) async fn page(cx: &Context) -> PageResult {
     let mut papers = site.community.read(papers::latest).await?;
     papers.dedup_by(|a, b| a.title == b.title);
     papers.truncate(ITEMS_MAX);
-    let about = site.content.about(&cx.language.code);
+    let about = site.content.text("about", &cx.language.code);
     let about = markdown::render(about.as_deref().unwrap_or_else(|| layout::tagline(cx)));
     let news = site.content.news(ITEMS_MAX);
     let join = html! { a.button.main href="/join" { (cx.t("Lend your computer")) } };

@@ -6,3 +6,4 @@ pub(crate) mod history;
 pub(crate) mod hosts;
 pub(crate) mod invites;
 pub(crate) mod scientists;
+mod setup;

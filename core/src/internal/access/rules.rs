@@ -19,11 +19,11 @@ macro_rules! rules {
 }
 
 rules! {
-    ENTER: "join with an invite, sign in with a link or code, and check the server's health",
+    ENTER: "join with an invite, sign in, read the privacy notice, and check the server's health",
     ANYONE, [
         "Work/Enrol", "Jobs/Join",
         "GET /login", "POST /login", "GET /login/{ticket}", "POST /login/{ticket}", "POST /logout",
-        "GET /{name}",
+        "GET /{name}", "GET /privacy",
         "grpc.health.v1.Health/Check", "grpc.health.v1.Health/Watch",
         "grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
     ];
@@ -36,6 +36,10 @@ rules! {
         "GET /files/{name}", "GET /live", "GET /volunteers", "GET /volunteers/{volunteer}",
         "GET /teams", "GET /stats", "GET /stats/", "GET /stats/{name}",
         "GET /compute", "GET /compute/socket", "GET /compute/{version}/{name}",
+    ];
+    DOWNLOAD: "download the grid's software", VISITOR | MEMBER, [
+        "Releases/Get", "GET /install.sh", "GET /releases", "GET /releases/",
+        "GET /releases/{name}", "GET /releases/{version}/{name}",
     ];
     SEE_JOB: "see a job's name, progress and public description", VISITOR, [
         "GET /jobs", "GET /jobs/{job}", "GET /jobs/{job}/picture",

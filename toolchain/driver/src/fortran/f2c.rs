@@ -10,6 +10,7 @@ use manyhands_toolchain::arguments::{Language, NO_LTO, plan};
 use manyhands_toolchain::dialect::is_feature_test;
 use manyhands_toolchain::fortran::{self, FortranError, blocks};
 use manyhands_toolchain::gfortran::FLANG_VERSION;
+use manyhands_toolchain::internal::InstallAdvice;
 use manyhands_toolchain::tools::SearchPaths;
 
 use crate::clang;
@@ -51,9 +52,8 @@ fn with_objects(output: &Output<'_>, args: &[OsString]) -> io::Result<Vec<u8>> {
 }
 
 fn flang_hint() -> String {
-    format!(
-        "install flang-{FLANG_VERSION} and clang-{FLANG_VERSION}, and use neither -m32 nor --f2c"
-    )
+    let install = InstallAdvice::detect().compiler();
+    format!("install flang-{FLANG_VERSION}, and use neither -m32 nor --f2c: {install}")
 }
 
 fn with_hint(error: FortranError) -> Failure {

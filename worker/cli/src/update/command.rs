@@ -4,18 +4,18 @@ use std::path::PathBuf;
 
 use clap::Args;
 use manyhands_console::failure::Failure;
+use manyhands_release::Version;
 use manyhands_worker::config::{RawConfig, RawUpdate};
 
 use crate::context::Context;
 use crate::settings::{read_config, read_folder_settings};
 use crate::update::program::Installed;
-use crate::update::release::Version;
 use crate::update::{Releases, watch};
 
 /// Update manyhands to the latest release
 ///
-/// Releases are read from a folder or URL, and must be signed with the given key. You can set both
-/// in the worker's settings, as `from` and `key` under `[update]`.
+/// Releases are read from the grid or release that this program came from, and must be signed with
+/// its release key. The worker's settings can name others, as `from` and `key` under `[update]`.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands update --from https://grid.example.org/releases \
     --key RWQf6LRCGA9i53mlYecO4IzT51TGPpvWucNSCh1CBM0QTaLn73Y7GFO3")]
@@ -51,8 +51,8 @@ impl Update {
         let (check, RawConfig { update, proxy, .. }) = (self.check, self.settings(context)?);
         let (from, key) = (self.from.or(update.from), self.key.or(update.key));
         let source = RawUpdate { from, key, ..RawUpdate::default() };
-        let releases = Releases::from_config(&source, proxy.as_ref())?.ok_or_else(|| {
-            Failure::bad_input("no release location is configured")
+        let releases = Releases::find(&source, proxy.as_ref())?.ok_or_else(|| {
+            Failure::bad_input("this program is not from a signed release, so it knows no updates")
                 .hint("pass the location with --from and the signing key with --key")
         })?;
         // The update blocks on downloads and child processes.
@@ -69,7 +69,7 @@ impl Update {
             }
             let installed = Installed::locate()?;
             terminal.note(&format!("fetching manyhands {version}"));
-            installed.replace(&releases.download(&release)?, version)?;
+            release.install(&installed)?;
             terminal.line(&format!("installed manyhands {version}; restart running workers"))?;
             terminal.note("to restore the previous version, run `manyhands update --undo`");
             Ok(())

@@ -10,8 +10,7 @@ use std::process::{Command, Stdio};
 use std::{fs, io};
 
 use manyhands_os::{advice, disk};
-
-use super::release::Version;
+use manyhands_release::Version;
 
 /// Executables in this folder belong to the package manager.
 const PACKAGE_FOLDER: &str = "/usr/bin";
@@ -63,7 +62,9 @@ impl Installed {
     pub(crate) fn replace(&self, program: &[u8], version: Version) -> Result<(), ProgramError> {
         let staged = self.path.with_extension("new");
         let io_error = |source| ProgramError::File { path: self.path.clone(), source };
-        write(&staged, program).map_err(io_error)?;
+        write(&staged, program)
+            .inspect_err(|_| drop(fs::remove_file(&staged)))
+            .map_err(io_error)?;
         if !reports_version(&staged, version) {
             fs::remove_file(&staged).map_err(io_error)?;
             return Err(ProgramError::DoesNotStart(version));
@@ -74,7 +75,11 @@ impl Installed {
         }
         // If the backup were a link to the executable, copying onto it would truncate both.
         disk::remove_file(&self.backup_path()).map_err(io_error)?;
-        fs::copy(&self.path, self.backup_path()).map_err(io_error)?;
+        if let Err(error) = fs::copy(&self.path, self.backup_path()) {
+            // `--undo` must never find a part of the program.
+            drop([&staged, &self.backup_path()].map(fs::remove_file));
+            return Err(io_error(error));
+        }
         fs::rename(&staged, &self.path).map_err(io_error)
     }
 

@@ -8,12 +8,12 @@ use manyhands_console::failure::Failure;
 use manyhands_console::terminal::Terminal;
 use manyhands_core::base::time::Span;
 use manyhands_net::link::Proxy;
+use manyhands_release::Version;
 use manyhands_worker::config::RawUpdate;
 use tokio::task::spawn_blocking;
 
 use super::Releases;
 use super::program::Installed;
-use super::release::Version;
 
 const DEFAULT_INTERVAL: Span = Span::hours(24);
 
@@ -39,7 +39,11 @@ impl UpdateChecker {
         proxy: Option<&Proxy>,
         data: &Path,
     ) -> Result<Option<Self>, Failure> {
-        let Some(releases) = Releases::from_config(raw, proxy)? else { return Ok(None) };
+        // The program's origin alone does not make a worker contact it.
+        if raw.from.is_none() && raw.key.is_none() && raw.automatic != Some(true) {
+            return Ok(None);
+        }
+        let Some(releases) = Releases::find(raw, proxy)? else { return Ok(None) };
         let installed = match raw.automatic.unwrap_or(false).then(Installed::locate) {
             Some(Err(error)) => {
                 tracing::warn!("{error}, so updates will be announced but not installed");
@@ -79,7 +83,7 @@ impl UpdateChecker {
         let newer = spawn_blocking(move || {
             let Some(release) = releases.latest(baseline)? else { return Ok(None) };
             if let Some(installed) = installed {
-                installed.replace(&releases.download(&release)?, release.version)?;
+                release.install(&installed)?;
             }
             Ok::<_, Failure>(Some(release.version))
         });

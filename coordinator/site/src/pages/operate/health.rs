@@ -10,7 +10,7 @@ use manyhands_proto::v1::why_request::About;
 use maud::{Markup, html};
 use tonic::Status;
 
-use super::frame;
+use super::{frame, setup};
 use crate::pages::jobs;
 use crate::widgets::{action_button, date_time, facts, field, figures, number, sentence};
 use crate::{Context, PageResult, layout};
@@ -28,6 +28,7 @@ pub(crate) async fn page(cx: &Context) -> PageResult {
     let (open, last, ledger) = rows.await?;
     let job_list = jobs::rows(cx, &open[..open.len().min(jobs::PAGE_SIZE)]).await?;
     let why_form = why_form(cx).await?;
+    let setup = setup::render(cx).await?;
     let is_paused = grid.is_paused();
     let free_bytes = fs4::available_space(&info.data_dir).unwrap_or(0);
     let units = |count: fn(&Job) -> u32| number(open.iter().map(count).map(u64::from).sum::<u64>());
@@ -58,6 +59,7 @@ pub(crate) async fn page(cx: &Context) -> PageResult {
             (figures(&load)) (facts(&details))
             @if cx.may(rules::OPERATE) { (toggle) }
         }
+        section #setup { (setup) }
         section { h2 { (cx.t("Why is a job waiting?")) } (why_form) }
         section data-live { h2 { (cx.t("Open jobs")) } (job_list) }
     };

@@ -117,10 +117,11 @@ pub(super) async fn redirect(cx: &Context, path: &str) -> PageResult {
 
 async fn link(cx: &Context) -> Result<Markup, Status> {
     let link = codes::create(cx, CodeKind::Link).await?;
+    let programs = cx.site.info.releases.programs().await;
     Ok(html! {
         p { (cx.t("This link works once, within 30 minutes. Whoever uses it can control your \
             account, so do not pass it on.")) }
-        (join::steps(cx, &link))
+        (join::steps::render(cx, &link, &programs))
         section {
             h2 { (cx.t("Does that computer already take part?")) }
             p { (cx.t("Then sign in there, open “Account”, and paste this link:")) }

@@ -1,0 +1,34 @@
+//! Internal to Manyhands: only our own crates may use this module, and any release may change it.
+
+use std::path::{Path, PathBuf};
+
+pub use crate::install_advice::{InstallAdvice, LLVM_VERSION};
+use crate::tools::SearchPaths;
+
+/// The folder in `cache` in which `manyhands cc --install compiler` installs LLVM.
+#[must_use]
+pub fn compiler_folder(cache: &Path) -> PathBuf {
+    cache.join(format!("compiler-{LLVM_VERSION}"))
+}
+
+/// The clang in an installation of LLVM.
+#[must_use]
+pub fn clang_in(prefix: &Path) -> PathBuf {
+    prefix.join(format!("bin/clang-{LLVM_VERSION}"))
+}
+
+impl SearchPaths {
+    /// Selects the compiler that is installed in `cache`, unless the user has chosen another.
+    #[must_use]
+    pub fn preferring_installed(&self, cache: &Path) -> Self {
+        let installed = Some(clang_in(&compiler_folder(cache)));
+        let installed = installed.filter(|clang| self.sdk.is_none() && clang.is_file());
+        Self { clang: self.clang.clone().or(installed), ..self.clone() }
+    }
+
+    /// Finds a program in `PATH`.
+    #[must_use]
+    pub fn find_program(&self, name: &str) -> Option<PathBuf> {
+        self.program(name)
+    }
+}
