@@ -177,9 +177,10 @@ def c_scientist(grid: Grid, shell: Shell) -> None:
     (shell.home / "collatz.c").write_text(tutorial_blocks("c")[0])
     (shell.home / "job.toml").write_text(tutorial_blocks("toml")[0])
     for block in (it for it in tutorial_blocks("sh") if "--native" not in it):
-        output += shell.run(block)
-        if "manyhands coordinator" in block:
-            shell.expect("manyhands://127")
+        shown = shell.run(block)
+        if "manyhands coordinator" in block and "manyhands://" not in shown:
+            shell.expect("manyhands://")
+        output += shown
     assert "837799 takes 524 steps" in output and "matches the outputs" in output
     assert "building" not in output and "warning: cannot" not in output
 

@@ -114,11 +114,20 @@ impl Supply<'_> {
         if self.cached.as_ref().is_some_and(|list| list.is_intact(self.cache, &name)) {
             return Some(format!("downloaded to {}", self.cache.display()));
         }
-        let mut offers = self.releases.iter().filter(|(place, release)| {
-            (part.is_sandboxed() || self.places.is_trusted(place))
-                && release.as_ref().is_ok_and(|it| it.list.files.contains_key(&name))
-        });
-        offers.next().map(|(place, _)| format!("comes from {} on first use", place.source))
+        let is_usable = |place: &&Place| part.is_sandboxed() || self.places.is_trusted(place);
+        let place = self.offers(part).find(is_usable)?;
+        Some(format!("comes from {} on first use", place.source))
+    }
+
+    /// The step that gets a part which is offered, but does not get here by itself.
+    fn manual_step(&self, part: Part) -> Option<String> {
+        self.offers(part).next().map(|_| part.trust_advice())
+    }
+
+    fn offers(&self, part: Part) -> impl Iterator<Item = &Place> {
+        let has = move |release: &Release<'_>| release.list.files.contains_key(&part.file());
+        let offers = self.releases.iter().filter(move |(_, it)| it.as_ref().is_ok_and(has));
+        offers.map(|(place, _)| *place)
     }
 
     fn finding(&self) -> Finding {
@@ -150,7 +159,14 @@ fn toolchain(inventory: &Inventory, supply: &Supply<'_>) -> [Finding; 4] {
     let can_install = inventory.conda.is_some() || supply.of(Part::Compiler).is_some();
     let install = match can_install || advice == InstallAdvice::Wsl {
         true => advice.compiler(),
-        false => format!("{}; then {}", advice.conda(), advice.compiler()),
+        false => {
+            let first = supply.manual_step(Part::Compiler);
+            format!(
+                "{}; then {}",
+                first.unwrap_or_else(|| advice.conda().into()),
+                advice.compiler()
+            )
+        }
     };
     let compiler = match (&inventory.tools, &inventory.warning) {
         (Ok(tools), None) => {
@@ -166,19 +182,11 @@ fn toolchain(inventory: &Inventory, supply: &Supply<'_>) -> [Finding; 4] {
         None => lacking("Fortran", "flang was not found", install),
     };
     let installed = inventory.sysroot.as_ref().map(|path| path.display().to_string());
-    let sysroot = match installed.or_else(|| supply.of(Part::Sysroot)) {
-        Some(detail) => ready("sysroot", detail),
-        None if supply
-            .releases
-            .iter()
-            .any(|(place, it)| it.is_ok() && !supply.places.is_trusted(place)) =>
-        {
-            let next = "if you trust the operator, run `manyhands download sysroot --from grid`";
-            lacking("sysroot", "the grid's cannot be verified", next)
-        }
-        None => {
-            lacking("sysroot", "not offered; Linux builds it on first use, slowly", ASK_OPERATOR)
-        }
+    let source = installed.or_else(|| supply.of(Part::Sysroot));
+    let sysroot = match (source, supply.manual_step(Part::Sysroot)) {
+        (Some(detail), _) => ready("sysroot", detail),
+        (None, Some(next)) => lacking("sysroot", "the joined grid's cannot be verified", next),
+        (None, None) => lacking("sysroot", "not offered; Linux builds it, slowly", ASK_OPERATOR),
     };
     let make = match SearchPaths::detect().find_program("make") {
         Some(make) => ready("libraries", format!("built with {}", make.display())),

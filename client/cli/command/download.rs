@@ -97,8 +97,13 @@ impl Part {
         Self::Runtimes.expand().contains(&self)
     }
 
-    fn argument(self) -> String {
-        self.to_possible_value().map(|it| it.get_name().to_owned()).unwrap_or_default()
+    /// How to get it from the joined grid without a release key.
+    pub(crate) fn trust_advice(self) -> String {
+        let name = self.to_possible_value().map(|it| it.get_name().to_owned()).unwrap_or_default();
+        format!(
+            "if you trust the grid's operator with this computer, run `manyhands download {name} \
+             --from grid`"
+        )
     }
 }
 
@@ -179,9 +184,8 @@ impl<'a> Downloader<'a> {
             if !part.is_sandboxed() && !self.places.is_trusted(place) {
                 self.terminal.note(&format!(
                     "the joined grid offers {name}, but this program has no release key to verify \
-                     it; if you trust the grid's operator with this computer, run `manyhands \
-                     download {} --from grid`",
-                    part.argument()
+                     it; {}",
+                    part.trust_advice()
                 ));
                 continue;
             }

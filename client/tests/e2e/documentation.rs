@@ -75,7 +75,10 @@ const SKIPPED: &[(&str, &str)] = &[
          cargo build --release --target wasm32-wasip1",
         "it needs the network",
     ),
-    ("pip install ./python", "it builds the program; `python/check.sh` tests the package"),
+    (
+        "pip install --no-index --find-links https://grid.example.org/releases/ manyhands-grid",
+        "it needs a release's wheel; `.ci/full journeys` runs it",
+    ),
     (
         "sudo apt install ./manyhands_0.4.0-1_amd64.deb",
         "it changes the machine; `deploy/check.sh` makes the package",

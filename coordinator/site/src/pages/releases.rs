@@ -59,7 +59,7 @@ fn for_scientists(cx: &Context, newest: Option<&Offer>) -> Markup {
                 h2 { (cx.t("For scientists: Python")) }
                 p { (cx.t("The package includes the program, and gets its runtimes on first \
                     use.")) }
-                (command(cx, "python3 -m venv grid && . grid/bin/activate"))
+                (command(cx, "python3 -m venv manyhands-env && . manyhands-env/bin/activate"))
                 (command(cx, &format!("{pip} manyhands-grid")))
                 (command(cx, "manyhands join 'INVITE'"))
             }

@@ -145,8 +145,8 @@ impl Steps<'_> {
             (command(cx, &install_line(cx, &format!("worker --join '{invite}'"))))
             p { (cx.t("It installs the program for you alone, checks its digest, and asks for \
                 your consent. It needs no administrator's rights.")) }
-            p { (cx.t("Computing starts after three idle minutes. To start at once, add this to the \
-                line:")) " " code { "--always" } }
+            p { (cx.t("Computing starts after three idle minutes. To start at once, add this to \
+                the line:")) " " code { "--always" } }
             details {
                 summary { (cx.t("Other ways")) }
                 p { (cx.t("Without curl, replace “curl -fsSL” with “wget -qO-”. If you already \
