@@ -26,7 +26,7 @@ const SKIPPED: &[(&str, &str)] = &[
     ("sudo manyhands coordinator release --config /etc/manyhands/coordinator.toml", NEEDS_RELEASE),
     (
         "sudo manyhands coordinator init --kind public --config /etc/manyhands/coordinator.toml \
-         --replace --data /var/lib/manyhands-coordinator",
+         --replace",
         NEEDS_SYSTEMD,
     ),
     ("sudo systemctl enable --now manyhands-coordinator", "it changes the machine"),

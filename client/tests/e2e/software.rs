@@ -105,6 +105,20 @@ fn downloaded_folder_installs_without_a_network() {
 }
 
 #[test]
+fn another_build_of_a_version_is_replaced_only_on_request() {
+    let grid = Grid::start();
+    let release = stand_ins(&grid, "id");
+    assert!(release.add_to(&grid).status.success());
+    release.publish(&[(&runtime(), b"another wheel")]);
+    let add = "$M coordinator release ../release --unsigned --data ../coordinator";
+    assert_fails(&shell(&grid, add), 1, "--replace");
+    let stored = grid.path(&format!("coordinator/releases/{VERSION}/{}", runtime()));
+    assert_eq!(fs::read(&stored).unwrap(), b"a wheel");
+    succeed(&grid, &format!("{add} --replace"));
+    assert_eq!(fs::read(&stored).unwrap(), b"another wheel");
+}
+
+#[test]
 fn bad_files_are_refused_and_leave_nothing() {
     let grid = Grid::start();
     let release = stand_ins(&grid, &sysroot64::id());

@@ -1,14 +1,16 @@
 //! Automatic and manual updates of a worker.
 
 use std::env::consts::{ARCH, OS};
+use std::fs::Permissions;
 use std::io::{BufRead as _, BufReader, Read, Write as _};
 use std::net::TcpListener;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::{fs, thread};
 
-use manyhands_test_support::release::{Release, as_user, file_names};
+use manyhands_test_support::release::{Release, VERSION, as_user, file_names};
 use rustls::crypto::ring::default_provider;
 use rustls::pki_types::PrivatePkcs8KeyDer;
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
@@ -139,8 +141,20 @@ fn newest_intact_build_for_this_system_is_installed() {
     assert_fails(&update(), 1, "truncated or altered");
     assert_eq!(file_names(&grid.path("bin")), ["manyhands"]);
     fs::write(releases.folder.join(&newest), &packed).unwrap();
-    assert!(update().status.success());
-    assert_eq!(fs::read_to_string(program).unwrap(), BROKEN);
+    let record =
+        grid.path(&format!("lib/python3.9/site-packages/manyhands_grid-{VERSION}.dist-info"));
+    fs::create_dir_all(&record).unwrap();
+    assert_fails(&update(), 1, "pip install -U manyhands-grid");
+    fs::remove_dir(record).unwrap();
+
+    fs::set_permissions(&program, Permissions::from_mode(0o750)).unwrap();
+    // The second must not take the first one's result for the earlier version.
+    let both = [(); 2].map(|()| Process::spawn(as_user(&grid.path(""), &line)));
+    let codes = both.map(Process::end);
+    assert!(codes.contains(&Some(0)) && !codes.contains(&Some(1)), "{codes:?}");
+    assert_eq!(fs::read_to_string(&program).unwrap(), BROKEN);
+    assert_eq!(fs::metadata(&program).unwrap().permissions().mode() & 0o777, 0o750);
+    assert!(fs::read(grid.path("bin/manyhands.before")).unwrap() != BROKEN.as_bytes());
     assert_eq!(file_names(&grid.path("bin")), ["manyhands", "manyhands.before"]);
 }
 

@@ -2,6 +2,7 @@
 
 use std::env::consts::{ARCH, OS};
 use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::process::CommandExt as _;
 use std::process::{Command, Output};
 
@@ -98,13 +99,15 @@ pub(crate) fn bad_or_killed_download_installs_nothing() -> Result<(), String> {
     let without_curl = "mkdir ../tools; for it in sh wget uname grep cut wc tr sha256sum gzip rm \
         mv mkdir chmod sleep; do ln -s $(command -v $it) ../tools; done";
     assert!(run(&grid, without_curl).status.success());
-    let with_wget = format!("PATH=../tools; {}", line.replace("curl -fsSL", "wget -qO-"));
-    for line in [line, with_wget] {
-        let mut shell = as_user(&home, &line);
+    fs::write(grid.path("install.sh"), site.request("GET", "/install.sh", "", "").body).unwrap();
+    for (path, client) in [("$PATH", "curl -fsSL"), ("../tools", "wget -qO-")] {
+        let line = format!("PATH={path}; {}", line.replace("curl -fsSL", client));
+        // Not in a pipeline: as an orphan, the script could stay a zombie, which owns its file.
+        let mut shell = as_user(&home, &format!("PATH={path}; exec sh ../install.sh"));
         shell.process_group(0);
         let installer = Process::spawn(shell);
-        let part = home.join(format!(".cache/manyhands/manyhands-{VERSION}-{ARCH}-{OS}.gz.part"));
-        grid.wait_until(|_| fs::metadata(&part).is_ok_and(|it| it.len() > 0));
+        let parts = || fs::read_dir(home.join(".cache/manyhands")).into_iter().flatten().flatten();
+        grid.wait_until(|_| parts().any(|part| part.metadata().is_ok_and(|it| it.len() > 0)));
         killpg(installer.id(), Signal::SIGKILL).unwrap();
         installer.end();
         assert_eq!(file_names(&home.join(".local")), [""; 0]);
@@ -114,6 +117,30 @@ pub(crate) fn bad_or_killed_download_installs_nothing() -> Result<(), String> {
         assert!(fs::read(home.join(".local/bin/manyhands")).unwrap() == program);
         fs::remove_dir_all(home.join(".local")).unwrap();
     }
+    Ok(())
+}
+
+pub(crate) fn second_grid_announces_itself_and_can_be_undone() -> Result<(), String> {
+    needs("curl")?;
+    let (grid, site) = grid_with_site("");
+    serve(&grid, &Release::new(grid.path("release")), &stand_in(VERSION, 300_000));
+    let folder = grid.path("home/.local/bin");
+    fs::create_dir_all(&folder).unwrap();
+    let earlier = format!("cp ../program {0}; echo other >{0}.origin", ".local/bin/manyhands");
+    fs::write(grid.path("program"), stand_in("0.1.0", 0)).unwrap();
+    assert!(run(&grid, &format!("{earlier}; chmod +x .local/bin/*")).status.success());
+    let shadowed = format!("ln -s /bin/true manyhands; PATH=$PWD:$PATH; {}", join_line(&site));
+    let output = run(&grid, &format!("umask 0; {shadowed}"));
+    assert_fails(&output, 0, "from now on, updates come from");
+    assert_fails(&output, 0, "runs another program");
+    let origin = folder.join("manyhands.origin");
+    assert_eq!(fs::metadata(&origin).unwrap().permissions().mode() & 0o777, 0o644);
+    let undo = "cp $M .local/bin/manyhands; .local/bin/manyhands update --undo";
+    assert!(run(&grid, undo).status.success());
+    assert_eq!(fs::read_to_string(origin).unwrap(), "other\n");
+
+    let both = [(); 2].map(|()| Process::spawn(as_user(&grid.path("new"), &join_line(&site))));
+    assert_eq!(both.map(Process::end), [Some(0); 2]);
     Ok(())
 }
 

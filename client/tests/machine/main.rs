@@ -32,6 +32,7 @@ fn main() -> std::process::ExitCode {
         disk::full_disk_is_named_and_deleting_a_job_frees_it,
         installing::line_of_the_join_page_leads_to_an_accepted_unit_and_updates,
         installing::bad_or_killed_download_installs_nothing,
+        installing::second_grid_announces_itself_and_can_be_undone,
         installing::full_disk_installs_nothing,
         cgroup::worker_creates_child_cgroups_and_removes_them,
         cgroup::doctor_reports_whether_the_cgroup_is_delegated,

@@ -13,7 +13,7 @@ use crate::version::Version;
 pub enum ReleaseError {
     #[error("invalid minisign public key: expected 56 characters, starting with RW")]
     Key,
-    #[error("{location} has no release: SHA256SUMS is missing")]
+    #[error("{location} has no release: SHA256SUMS is missing{}", url_hint(location))]
     NoList { location: String },
     #[error("{location} has no release: its SHA256SUMS names no file of Manyhands")]
     NoVersion { location: String },
@@ -21,6 +21,10 @@ pub enum ReleaseError {
     Unsigned { location: String },
     #[error("{location} has version {found}, but this program needs {wanted}")]
     OtherVersion { location: String, found: Version, wanted: Version },
+    #[error("the release in {location} has none of the files that it lists")]
+    Empty { location: String },
+    #[error("the grid has another build of {version}; to delete that, pass --replace")]
+    OtherBuild { version: Version },
     #[error("the release in {location} has no {name}")]
     Absent { location: String, name: String },
     #[error("cannot read {address}: {}", advice::file(source))]
@@ -29,6 +33,11 @@ pub enum ReleaseError {
     Corrupt { address: String },
     #[error("cannot write {}: {}", path.display(), advice::file(source))]
     Write { path: PathBuf, source: io::Error },
+}
+
+fn url_hint(location: &str) -> &'static str {
+    let is_site = location.split_once("://").is_some_and(|(_, rest)| !rest.contains('/'));
+    if is_site { "; a grid's releases are at /releases" } else { "" }
 }
 
 impl ReleaseError {

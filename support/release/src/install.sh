@@ -47,13 +47,23 @@ fetch() {
         [ ! -t 2 ] || meter=--progress-bar
         curl --fail --location --show-error "$meter" --connect-timeout 30 --speed-limit 1 \
             --speed-time 60 --continue-at - --output "$part" "$url" && return
-        [ $? = 23 ] && return 3 || return 1
+        case $? in
+        23) return 3 ;;
+        # The server cannot resume.
+        33) rm -f "$part" ;;
+        esac
+        return 1
     fi
-    wget --no-verbose --tries 1 --timeout 60 --continue --output-document "$part" "$url"
+    # BusyBox knows only the short options.
+    wget -nv -t 1 -T 60 -c -O "$part" "$url"
 }
 
 # Reconnects for as long as that brings new bytes. An interrupted run leaves them for the next.
 download() {
+    # Each process has its own file, and adopts those of processes that have ended.
+    for earlier in "${part%-*}"-*; do
+        kill -0 "${earlier##*-}" 2>/dev/null || mv -f "$earlier" "$part" 2>/dev/null || true
+    done
     failures=0 longest=$(size "$part")
     is_resumed=$longest
     until [ -f "$part" ] && [ "$(sha256 "$part")" = "$digest" ]; do
@@ -93,11 +103,21 @@ check_installed() {
     esac
 }
 
+write_origin() { printf '%s\n' "$releases" "$key" >"$1" && chmod 644 "$1"; }
+
+# Keeps the program and its origin for `manyhands update --undo`.
+keep_installed() {
+    ln -f "$program" "$program.before" || true
+    cp -p "$origin" "$origin.before" 2>/dev/null || : >"$origin.before"
+    [ "$(cat "$origin.before")" = "$(cat "$new.origin")" ] ||
+        say "from now on, updates come from $releases; to go back, run: manyhands update --undo"
+}
+
 install() {
     has curl || has wget || fail "this script needs curl or wget"
     has sha256sum || has shasum || fail "this script needs sha256sum or shasum"
     cache=${XDG_CACHE_HOME:-$HOME/.cache}/manyhands
-    url=$releases/$version/$file part=$cache/$file.part new=$program.new-$$
+    url=$releases/$version/$file part=$cache/$file.part-$$ new=$program.new-$$
     mkdir -p "$cache" "$folder" || fail "cannot create $cache or $folder"
     trap 'rm -f "$new" "$new.origin"' EXIT
     trap 'exit 1' HUP INT TERM
@@ -106,18 +126,18 @@ install() {
     case $file in
     *.gz) gzip -dc <"$part" >"$new" ;;
     *) cat "$part" >"$new" ;;
-    esac && printf '%s\n' "$releases" "$key" >"$new.origin" || {
+    esac && write_origin "$new.origin" || {
         rm -f "$part"
         fail "cannot write to $folder; check its permissions, and that its disk has free space"
     }
     rm -f "$part"
     chmod 755 "$new"
     found=$("$new" --version 2>&1 </dev/null) ||
-        fail "the program does not run on this system, so nothing was installed: $found"
+        fail "nothing was installed, because the program does not run: $found
+If programs may not run in $folder, set MANYHANDS_INSTALL_DIR."
     [ "$found" = "manyhands $version" ] || fail "$file has the wrong version: $found"
-    # For `manyhands update --undo`.
-    [ -z "$installed" ] || ln -f "$program" "$program.before" || true
-    mv -f "$new.origin" "$program.origin"
+    [ -z "$installed" ] || keep_installed
+    mv -f "$new.origin" "$origin"
     mv -f "$new" "$program"
     say "installed $program"
 }
@@ -128,18 +148,23 @@ main() {
 $(printf '%s\n' "$programs" | grep "^$system ")
 END
     [ -n "$digest" ] || fail "this project has no program for $system; ask its operators for one"
+    [ -n "${HOME:-}" ] || fail "HOME is not set"
     folder=${MANYHANDS_INSTALL_DIR:-$HOME/.local/bin}
-    program=$folder/manyhands
+    program=$folder/manyhands origin=$folder/manyhands.origin
     check_installed
-    if [ -n "$installed" ] && is_at_least "$installed" "$version"; then
+    # A link leads to a program that something else maintains.
+    if [ -n "$installed" ] && { [ -L "$program" ] || is_at_least "$installed" "$version"; }; then
         say "using $program, which has version $installed"
+        # This grid had no key at the installation.
+        [ "$(cat "$origin" 2>/dev/null)" != "$releases" ] || write_origin "$origin" || true
     else
         install
     fi
-    case :$PATH: in
-    *":$folder:"*) ;;
-    *) say "to run it as \`manyhands\`, add it to your PATH: export PATH=\"$folder:\$PATH\"" ;;
-    esac
+    first=$(command -v manyhands) || true
+    if [ "$first" != "$program" ]; then
+        [ -z "$first" ] || say "warning: the command \`manyhands\` runs another program, $first"
+        say "to run it as \`manyhands\`, put it first in your PATH: export PATH=\"$folder:\$PATH\""
+    fi
     [ $# -gt 0 ] || return 0
     # Standard input is this script, but the program may have questions.
     if (: </dev/tty) 2>/dev/null; then

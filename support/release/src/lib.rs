@@ -23,7 +23,7 @@ pub use self::download::Progress;
 pub use self::error::ReleaseError;
 pub use self::installer::install_script;
 pub use self::key::Key;
-pub use self::list::{List, Sha256};
+pub use self::list::{List, Sha256, make_public};
 pub use self::origin::Origin;
 pub use self::release::Release;
 pub use self::source::{Body, Folder, Source};

@@ -131,8 +131,11 @@ pub(crate) fn write_public(path: &Path, bytes: &[u8]) -> Result<(), ReleaseError
     disk::replace(path, bytes).and_then(|()| make_public(path)).map_err(ReleaseError::writing(path))
 }
 
-/// Lets everybody read a file or folder, since root may add a release for a service's account.
-pub(crate) fn make_public(path: &Path) -> io::Result<()> {
+/// Lets everybody read a file or folder, since root may write it for a service's account.
+///
+/// # Errors
+/// If its permissions cannot be changed.
+pub fn make_public(path: &Path) -> io::Result<()> {
     #[cfg(unix)]
     {
         let mode = if path.is_dir() { 0o755 } else { 0o644 };

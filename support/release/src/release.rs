@@ -31,7 +31,10 @@ impl<'a> Release<'a> {
     /// # Errors
     /// If there is none, or the signature is missing or wrong.
     pub fn open(source: &'a dyn Source, key: Option<&Key>) -> Result<Self, ReleaseError> {
-        Self::read(source, String::new())?.verify(key)
+        let release = Self::read(source, String::new())?;
+        // A sign-in page in place of the list is not a forgery.
+        release.version()?;
+        release.verify(key)
     }
 
     /// Like [`open`](Self::open), for one version.

@@ -5,7 +5,7 @@ mod add;
 mod offer;
 mod throttle;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::env::consts::EXE_SUFFIX;
 use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _, SeekFrom};
@@ -83,9 +83,13 @@ impl Store {
         Offer::read(&self.folder.join(version.to_string()), version)
     }
 
+    /// All releases, newest first.
+    pub fn releases(&self) -> impl Iterator<Item = Offer> {
+        self.versions().into_iter().rev().filter_map(|version| self.release(Some(version)))
+    }
+
     /// The versions of all releases, oldest first.
-    #[must_use]
-    pub fn versions(&self) -> Vec<Version> {
+    fn versions(&self) -> Vec<Version> {
         let folders = disk::entries(&self.folder).unwrap_or_default();
         let version = |folder: &PathBuf| folder.file_name()?.to_str()?.parse().ok();
         let mut versions: Vec<Version> = folders.iter().filter_map(version).collect();
@@ -93,11 +97,13 @@ impl Store {
         versions
     }
 
-    /// The program to install on each system: the newest release's, or else the running one.
+    /// The program to install on each system: the newest in any release, or else the running one.
     pub async fn programs(&self) -> Vec<Program> {
-        let mut programs = self.release(None).map(|it| it.programs()).unwrap_or_default();
+        let mut programs: Vec<Program> = self.releases().flat_map(|it| it.programs()).collect();
+        let mut systems = BTreeSet::new();
+        programs.retain(|program| systems.insert(program.system.clone()));
         let system = names::this_system();
-        if !programs.iter().any(|program| program.system == system)
+        if !systems.contains(&system)
             && let Some(file) = self.own_file().await
         {
             programs.push(Program { system, version: Version::current(), file, is_own: true });

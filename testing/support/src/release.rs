@@ -53,7 +53,8 @@ impl Release {
     /// Runs `manyhands coordinator release`.
     pub fn add_to(&self, grid: &Grid) -> Output {
         let (folder, data) = (self.folder.to_str().unwrap(), grid.text("coordinator"));
-        grid.run(&["coordinator", "release", folder, "--key", &self.key(), "--data", &data])
+        let key = self.key();
+        grid.run(&["coordinator", "release", folder, "--key", &key, "--data", &data, "--replace"])
     }
 }
 

@@ -10,9 +10,7 @@ use flate2::bufread::GzDecoder;
 use manyhands_console::failure::Failure;
 use manyhands_os::{advice, disk};
 
-const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
-
-/// The limit of an archive's unpacked size. The compiler has 0.6 GiB.
+/// The limit of an archive's unpacked size. The compiler has 0.7 GiB.
 const UNPACKED_BYTES_MAX: u64 = 8 << 30;
 
 /// Returns the verified file that `manyhands download` knows as `name`, if any source offers it.
@@ -45,11 +43,14 @@ pub(super) fn unpack(file: &Path, target: &Path) -> Result<(), String> {
 
 fn extract(file: &Path, folder: &Path) -> io::Result<()> {
     let mut file = BufReader::new(File::open(file)?);
-    let reader: Box<dyn Read> = match file.fill_buf()?.starts_with(&GZIP_MAGIC) {
-        true => Box::new(GzDecoder::new(file)),
-        false => Box::new(zstd::Decoder::with_buffer(file)?),
+    let reader: Box<dyn Read> = match file.fill_buf()? {
+        [0x1f, 0x8b, ..] => Box::new(GzDecoder::new(file)),
+        [0x28, 0xb5, 0x2f, 0xfd, ..] => Box::new(zstd::Decoder::with_buffer(file)?),
+        _ => return Err(io::Error::other("it is neither a .tar.gz nor a .tar.zst file")),
     };
     let mut archive = tar::Archive::new(reader.take(UNPACKED_BYTES_MAX));
+    // Cache cleaners would delete files with the old times of a reproducible archive.
+    archive.set_preserve_mtime(false);
     archive.unpack(folder)?;
     // The checksum follows the archive's end.
     io::copy(&mut archive.into_inner(), &mut io::sink()).map(drop)

@@ -68,6 +68,10 @@ impl Releases {
 impl Newer<'_> {
     /// Downloads, verifies and installs the executable. An interrupted download resumes. Blocks.
     pub(crate) fn install(&self, installed: &Installed) -> Result<(), Failure> {
+        let _lock = installed.lock();
+        if installed.has_version(self.version) {
+            return Ok(());
+        }
         let folder = installed.path().with_extension("download");
         let packed = self.release.download(&names::update(self.version), &folder, &mut ());
         let can_resume = matches!(packed, Err(ReleaseError::Read { .. }));

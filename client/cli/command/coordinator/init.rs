@@ -13,6 +13,7 @@ use manyhands_console::failure::Failure;
 use manyhands_console::terminal::Terminal;
 use manyhands_coordinator::Config;
 use manyhands_os::{advice, disk};
+use manyhands_release::{Origin, make_public};
 
 use self::plan::{Https, Kind, LETS_ENCRYPT, Plan};
 use self::questions::Questions;
@@ -52,9 +53,10 @@ pub(super) struct Init {
     /// Address and port for the website [default: port 443 with a certificate, else 127.0.0.1:8080]
     #[arg(long, value_name = "ADDR", value_parser = parse_value::<SocketAddr>)]
     site: Option<SocketAddr>,
-    /// The data folder; it is created if necessary
-    #[arg(long, value_name = "DIR", default_value = "manyhands-data")]
-    data: PathBuf,
+    /// The data folder; it is created if necessary [default: that of the replaced settings, or
+    /// manyhands-data]
+    #[arg(long, value_name = "DIR")]
+    data: Option<PathBuf>,
     /// The settings file to write
     #[arg(long, value_name = "FILE", default_value = "coordinator.toml")]
     config: PathBuf,
@@ -102,12 +104,11 @@ impl Init {
                 .hint("pass --replace, which keeps a copy, or name another file with --config"));
         }
         let plan = self.plan()?;
+        plan.check()?;
         let settings = plan.settings();
         Config::parse(&settings, "the new settings").map_err(Failure::bad_input)?;
         let site = plan.data.join("site");
-        // The service's account must be able to read the texts, whoever writes them.
-        let created = disk::private_folder(&plan.data).and_then(|()| fs::create_dir_all(&site));
-        created.map_err(cannot_write(&site))?;
+        create_site_folder(&plan.data, &site).map_err(cannot_write(&site))?;
         if exists {
             let copy = keep_copy(&file).map_err(cannot_write(&file))?;
             terminal.line(&format!("kept the earlier settings in {}", copy.display()))?;
@@ -116,13 +117,15 @@ impl Init {
         terminal.line(&format!("wrote {}", file.display()))?;
         for (name, text) in plan.texts() {
             let path = site.join(name);
-            match File::create_new(&path).and_then(|mut it| it.write_all(text.as_bytes())) {
+            let written = File::create_new(&path).and_then(|mut it| it.write_all(text.as_bytes()));
+            match written.and_then(|()| make_public(&path)) {
                 Ok(()) => terminal.line(&format!("wrote {}", path.display()))?,
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
                 Err(error) => return Err(cannot_write(&path)(error)),
             }
         }
-        terminal.line(&plan.next_steps(&file))
+        let knows_release = Origin::of_this_program().locations().next().is_some();
+        terminal.line(&plan.next_steps(&file, knows_release))
     }
 
     /// Completes the options with the user's answers.
@@ -142,12 +145,13 @@ impl Init {
             contact = Some(contact.map_or_else(|| questions.contact(), Ok)?);
         }
         let Self { browsers, listen, site, .. } = self;
-        let is_plain = matches!(https, None | Some(Https::Proxy));
-        if let Some(site) = site.filter(|site| is_plain && !site.ip().is_loopback()) {
-            return Err(Failure::bad_input(format!("a site on {site} needs HTTPS"))
-                .hint("pass --acme or --certificate; behind a proxy, listen on 127.0.0.1"));
-        }
-        let data = path::absolute(self.data)?;
+        let earlier = || match self.config.exists() {
+            true => Config::load(&self.config).map(|it| it.data_dir).map_err(|error| {
+                Failure::bad_input(error).hint("name the grid's data folder with --data")
+            }),
+            false => Ok("manyhands-data".into()),
+        };
+        let data = path::absolute(self.data.map_or_else(earlier, Ok)?)?;
         Ok(Plan { kind, name, host, contact, browsers, https, listen, site, data })
     }
 }
@@ -166,10 +170,16 @@ fn keep_copy(file: &Path) -> io::Result<PathBuf> {
     fs::copy(file, &copy).map(|_| copy)
 }
 
-/// The file has no secrets, and a service's account must be able to read it.
+fn create_site_folder(data: &Path, site: &Path) -> io::Result<()> {
+    if site.is_dir() {
+        return Ok(());
+    }
+    disk::private_folder(data).and_then(|()| fs::create_dir(site)).and_then(|()| make_public(site))
+}
+
+/// An existing file keeps its owner and permissions. It has a copy, in case this fails.
 fn write_settings(file: &Path, settings: &str) -> io::Result<()> {
-    disk::replace(file, settings.as_bytes())?;
-    #[cfg(unix)]
-    fs::set_permissions(file, std::os::unix::fs::PermissionsExt::from_mode(0o644))?;
-    Ok(())
+    let is_new = !file.exists();
+    fs::write(file, settings)?;
+    if is_new { make_public(file) } else { Ok(()) }
 }

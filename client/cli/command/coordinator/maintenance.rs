@@ -28,7 +28,8 @@ const OLDER_DATABASE: &str = "warning: the database has the format of an earlier
 const AFTER_RESTORE: &str = "access rights are as they were at the time of the backup: repeat any \
     later revocation, or change of a role or group, before the grid gets new jobs\n\
     the numbers of later jobs will be used again: tell scientists to check `job = N` in their \
-    job files";
+    job files\n\
+    a backup has no downloads: if the grid offered any, run `manyhands coordinator release` again";
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Action {

@@ -33,6 +33,9 @@ pub(super) struct AddRelease {
     /// Check only the digests, and no signature
     #[arg(long, conflicts_with = "key")]
     unsigned: bool,
+    /// Delete another build of the same version, if the grid has one
+    #[arg(long)]
+    replace: bool,
     #[command(flatten)]
     storage: Storage,
 }
@@ -72,7 +75,7 @@ impl AddRelease {
             terminal.note(&format!("warning: line {line} of {} {problem}", names::LIST));
         }
         let mut meter = DownloadMeter::new(terminal, "copying");
-        let added = store::add(&data, &release, key.as_ref(), &mut meter)?;
+        let added = store::add(&data, &release, key.as_ref(), self.replace, &mut meter)?;
         drop(meter);
         report(terminal, &added)
     }
@@ -86,7 +89,9 @@ fn no_location() -> Failure {
 fn report(terminal: Terminal, Added { offer, absent }: &Added) -> Result<(), Failure> {
     let Offer { version, signer, files, .. } = offer;
     let size = Size(files.iter().map(|file| file.size_bytes).sum());
-    let signer = signer.as_ref().map(|(_, comment)| format!("signed as \"{}\"", plain(comment)));
+    let signer = signer
+        .as_ref()
+        .map(|(_, comment)| format!("signed as \"{}\"", plain(&comment.replace('\t', " "))));
     terminal.line(&format!(
         "the grid serves manyhands {version}: {}, {size}, {}",
         counted(files.len() as u64, "file"),

@@ -16,8 +16,7 @@ use crate::{Context, PageResult, layout};
 pub(crate) async fn page(cx: &Context) -> PageResult {
     let store = &cx.site.info.releases;
     let programs = store.programs().await;
-    let releases: Vec<Offer> =
-        store.versions().into_iter().rev().filter_map(|it| store.release(Some(it))).collect();
+    let releases: Vec<Offer> = store.releases().collect();
     let own =
         programs.iter().filter(|program| program.is_own).map(|it| file_row(it.version, &it.file));
     let content = html! {

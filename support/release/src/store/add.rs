@@ -26,7 +26,7 @@ pub(super) fn folder(data: &Path) -> PathBuf {
 }
 
 /// Adds a release that was opened with `key`, or completes an earlier copy of it. Another build of
-/// the same version is replaced. Blocks.
+/// the same version is deleted only if `may_replace` is set. Blocks.
 ///
 /// # Errors
 /// If a file is corrupt, or cannot be read or written. No other release has changed then.
@@ -34,6 +34,7 @@ pub fn add(
     data: &Path,
     release: &Release<'_>,
     key: Option<&Key>,
+    may_replace: bool,
     progress: &mut dyn Progress,
 ) -> Result<Added, ReleaseError> {
     let (version, root) = (release.version()?, folder(data));
@@ -41,8 +42,11 @@ pub fn add(
     disk::private_folder(data).and_then(|()| create(&root)).map_err(&write_error)?;
     let _lock = lock(&root).map_err(&write_error)?;
     let live = root.join(version.to_string());
-    let absent = if List::load(&live).as_ref() == Some(&release.list) {
+    let stored = List::load(&live);
+    let absent = if stored.as_ref() == Some(&release.list) {
         copy(release, key, &live, progress)?
+    } else if stored.is_some() && !may_replace {
+        return Err(ReleaseError::OtherBuild { version });
     } else {
         let staging = root.join(format!(".{version}.new"));
         let absent = copy(release, key, &staging, progress).inspect_err(|error| {
@@ -77,6 +81,9 @@ fn copy(
             result => drop(result?),
         }
     }
+    if absent.len() == release.list.files.len() {
+        return Err(ReleaseError::Empty { location: release.location() });
+    }
     if let Some(key) = key {
         write_public(&to.join(KEY_FILE), key.to_string().as_bytes())?;
     }
@@ -105,7 +112,7 @@ mod tests {
 
     fn add_from(dir: &Path) -> Result<Added, ReleaseError> {
         let source = Folder(dir.join("from"));
-        add(&dir.join("data"), &Release::open(&source, None)?, None, &mut ())
+        add(&dir.join("data"), &Release::open(&source, None)?, None, true, &mut ())
     }
 
     #[tokio::test]
@@ -119,6 +126,23 @@ mod tests {
         assert!(matches!(add_from(dir.path()), Err(ReleaseError::Corrupt { .. })));
         assert_eq!(store.file(PROGRAM).await.unwrap().size_bytes, 5);
         assert_eq!(disk::entries(&dir.path().join("data/releases")).unwrap().len(), 2);
+    }
+
+    #[tokio::test]
+    async fn newer_release_displaces_only_the_programs_that_it_has() {
+        let dir = tempfile::tempdir().unwrap();
+        let (from, store) = (dir.path().join("from"), Store::new(&dir.path().join("data"), 1));
+        write_release(&from, &[(PROGRAM, b"linux"), ("manyhands-1.0.0-aarch64-macos.gz", b"mac")]);
+        add_from(dir.path()).unwrap();
+        let newer = "manyhands-2.0.0-aarch64-macos.gz";
+        write_release(&from, &[(newer, b"mac")]);
+        fs::rename(from.join(newer), from.join("absent")).unwrap();
+        assert!(matches!(add_from(dir.path()), Err(ReleaseError::Empty { .. })));
+        assert_eq!(store.versions().len(), 1);
+        write_release(&from, &[(newer, b"mac")]);
+        add_from(dir.path()).unwrap();
+        let names: Vec<_> = store.programs().await.into_iter().map(|it| it.file.name).collect();
+        assert_eq!(names, [newer, PROGRAM]);
     }
 
     #[tokio::test]

@@ -4,7 +4,7 @@
 //! a deleted file after the first replacement, so a failed update could not be rolled back.
 
 #[cfg(unix)]
-use std::os::unix::fs::PermissionsExt as _;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{fs, io};
@@ -14,6 +14,9 @@ use manyhands_release::Version;
 
 /// Executables in this folder belong to the package manager.
 const PACKAGE_FOLDER: &str = "/usr/bin";
+
+/// The extension of the file in which the install script keeps the backup's origin.
+const EARLIER_ORIGIN: &str = "origin.before";
 
 /// On Windows, a worker that has updated itself keeps running as the parent of its successor.
 const RUNNING_VERSIONS_MAX: u32 = 100;
@@ -29,6 +32,8 @@ pub(crate) struct Installed {
 pub(crate) enum ProgramError {
     #[error("{} is managed by a package manager", .0.display())]
     Packaged(PathBuf),
+    #[error("{} belongs to a Python package: run `pip install -U manyhands-grid`", .0.display())]
+    FromPip(PathBuf),
     #[error("cannot replace {}: {}", path.display(), advice::file(source))]
     File { path: PathBuf, source: io::Error },
     #[error("manyhands {0} does not start on this machine: nothing was changed")]
@@ -42,10 +47,27 @@ impl Installed {
     pub(crate) fn locate() -> Result<Self, ProgramError> {
         let io_error = |source| ProgramError::File { path: "manyhands".into(), source };
         let path = std::env::current_exe().map_err(io_error)?;
+        // Linux adds this after another process has replaced the file.
+        let replaced =
+            path.to_str().and_then(|it| it.strip_suffix(" (deleted)")).map(PathBuf::from);
+        let path = replaced.unwrap_or(path);
         if path.parent() == Some(Path::new(PACKAGE_FOLDER)) || is_in_program_files(&path) {
             return Err(ProgramError::Packaged(path));
         }
+        if is_from_pip(&path) {
+            return Err(ProgramError::FromPip(path));
+        }
         Ok(Self { path })
+    }
+
+    /// Waits for other updates in the executable's folder, where the system can lock a folder.
+    pub(crate) fn lock(&self) -> Option<fs::File> {
+        fs::File::open(self.path.parent()?).ok().filter(|folder| folder.lock().is_ok())
+    }
+
+    /// Whether the file has this version now, as after another process's update.
+    pub(crate) fn has_version(&self, version: Version) -> bool {
+        reports_version(&self.path, version)
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -80,6 +102,9 @@ impl Installed {
             drop([&staged, &self.backup_path()].map(fs::remove_file));
             return Err(io_error(error));
         }
+        #[cfg(unix)]
+        copy_access(&self.path, &staged).map_err(io_error)?;
+        disk::remove_file(&self.path.with_extension(EARLIER_ORIGIN)).map_err(io_error)?;
         fs::rename(&staged, &self.path).map_err(io_error)
     }
 
@@ -115,6 +140,10 @@ impl Installed {
                     .swap(&self.backup_path(), &rolled_back)
                     .and_then(|()| self.discard(&rolled_back));
             }
+            let earlier_origin = self.path.with_extension(EARLIER_ORIGIN);
+            if earlier_origin.exists() {
+                fs::rename(earlier_origin, self.path.with_extension("origin"))?;
+            }
             fs::rename(self.backup_path(), &self.path)
         };
         restore().map_err(|source| ProgramError::File { path: self.path.clone(), source })
@@ -135,6 +164,23 @@ pub(crate) fn is_in_program_files(path: &Path) -> bool {
     let lowered = |path: &Path| PathBuf::from(path.to_string_lossy().to_lowercase());
     let folder = std::env::var_os("ProgramFiles").filter(|it| cfg!(windows) && !it.is_empty());
     folder.is_some_and(|folder| lowered(path).starts_with(lowered(Path::new(&folder))))
+}
+
+/// Whether pip has installed the executable, with a Python package that must keep its version.
+fn is_from_pip(path: &Path) -> bool {
+    let Some(prefix) = path.ancestors().nth(2) else { return false };
+    let record = format!("site-packages/manyhands_grid-{}.dist-info", Version::current());
+    let mut libraries = disk::entries(&prefix.join("lib")).unwrap_or_default();
+    libraries.push(prefix.join("Lib"));
+    !path.with_extension("origin").exists() && libraries.iter().any(|it| it.join(&record).is_dir())
+}
+
+#[cfg(unix)]
+fn copy_access(from: &Path, to: &Path) -> io::Result<()> {
+    let metadata = fs::metadata(from)?;
+    // Only root can give a file away.
+    drop(std::os::unix::fs::chown(to, Some(metadata.uid()), Some(metadata.gid())));
+    fs::set_permissions(to, metadata.permissions())
 }
 
 fn write(path: &Path, program: &[u8]) -> io::Result<()> {

@@ -4,6 +4,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use clap::ValueEnum;
+use manyhands_console::failure::Failure;
 use toml::Value;
 
 pub(super) const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
@@ -48,6 +49,9 @@ pub(super) fn parse_host(text: &str) -> Result<String, String> {
     let host = lower.split_once("://").map_or(&*lower, |(_, host)| host).trim_end_matches('/');
     let is_name = |it: u8| it.is_ascii_alphanumeric() || b".-".contains(&it);
     match host.trim_matches(['[', ']']).parse() {
+        Ok(address) if IpAddr::is_unspecified(&address) => {
+            Err(format!("other machines cannot connect to {address}; give this one's own address"))
+        }
         Ok(IpAddr::V6(address)) => Ok(format!("[{address}]")),
         _ if !host.is_empty() && host.bytes().all(is_name) => Ok(host.to_owned()),
         _ => Err(format!(
@@ -83,6 +87,23 @@ impl Plan {
             }
             (Some(_), Some(host)) => format!("https://{host}"),
             _ => format!("http://{listen}"),
+        }
+    }
+
+    /// Refuses choices with which the coordinator would not start.
+    pub(super) fn check(&self) -> Result<(), Failure> {
+        let site = self.site_listen();
+        if !self.has_certificate() && !site.ip().is_loopback() {
+            return Err(Failure::bad_input(format!("a site on {site} needs HTTPS"))
+                .hint("pass --acme or --certificate; behind a proxy, listen on 127.0.0.1"));
+        }
+        if site.port() != 0 && site.port() == self.listen().port() {
+            return Err(Failure::bad_input("--listen and --site need different ports"));
+        }
+        let Some(Https::Certificate { chain, key }) = &self.https else { return Ok(()) };
+        match [chain, key].into_iter().find(|path| matches!(path.try_exists(), Ok(false))) {
+            Some(path) => Err(Failure::bad_input(format!("{} does not exist", path.display()))),
+            None => Ok(()),
         }
     }
 
@@ -123,7 +144,8 @@ impl Plan {
         [("about.md", about)].into_iter().chain(self.contact.as_ref().map(privacy)).collect()
     }
 
-    pub(super) fn next_steps(&self, file: &Path) -> String {
+    pub(super) fn next_steps(&self, file: &Path, knows_release: bool) -> String {
+        let release = if knows_release { "release" } else { "release FOLDER --key KEY" };
         let (config, data) = (quoted(file), quoted(&self.data));
         let (site, is_public) = (self.site_listen(), self.kind == Kind::Public);
         let port = self.listen().port();
@@ -142,7 +164,7 @@ impl Plan {
                 format!("Port {} needs CAP_NET_BIND_SERVICE; see the manual's HTTPS.", site.port())
             }),
             Some(format!("Start it:            manyhands coordinator --config {config}")),
-            Some(format!("Offer the software:  manyhands coordinator release --config {config}")),
+            Some(format!("Offer the software:  manyhands coordinator {release} --config {config}")),
             (!is_public).then(|| format!("Invite a machine:    manyhands invite --data {data}")),
             Some(format!("Invite a scientist:  manyhands invite --role scientist --data {data}")),
             Some(format!("Visit the site:      {}", self.site_address())),
@@ -174,7 +196,7 @@ mod tests {
             assert_eq!(parse_host(text).unwrap(), "grid.example.org");
         }
         assert_eq!(parse_host("2001:db8::1").unwrap(), "[2001:db8::1]");
-        for text in ["", "grid.example.org:8443", "example.org/grid", "a b", "a\"b"] {
+        for text in ["", "0.0.0.0", "grid.example.org:8443", "example.org/grid", "a b", "a\"b"] {
             assert!(parse_host(text).is_err(), "{text}");
         }
     }

@@ -1,5 +1,7 @@
 //! How to install the program and join, for each operating system.
 
+use std::collections::BTreeSet;
+
 use manyhands_proto::invite::Invite;
 use manyhands_release::store::Program;
 use maud::{Markup, html};
@@ -115,9 +117,10 @@ impl Steps<'_> {
     fn served(&self, programs: &[&Program]) -> Markup {
         let cx = self.cx;
         let has_installer = self.system == System::Windows && programs.iter().all(|it| !it.is_own);
-        let release = cx.site.info.releases.release(None);
-        let release = release.filter(|_| programs.iter().any(|it| !it.is_own));
-        let has_own = programs.iter().any(|it| it.is_own);
+        let store = &cx.site.info.releases;
+        let release = |it: &Program| store.release(Some(it.version)).filter(|_| !it.is_own);
+        let builders: BTreeSet<String> =
+            programs.iter().map(|it| builder(cx, release(it).as_ref())).collect();
         html! {
             @if self.system != System::Windows && has_install_line(cx) {
                 (self.one_line())
@@ -133,8 +136,7 @@ impl Steps<'_> {
                     (self.open_terminal()) (self.join_lines())
                 }
             }
-            @if let Some(release) = &release { p.faint { (builder(cx, Some(release))) } }
-            @if has_own { p.faint { (builder(cx, None)) } }
+            @for builder in &builders { p.faint { (builder) } }
         }
     }
 
