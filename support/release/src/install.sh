@@ -54,8 +54,10 @@ fetch() {
         esac
         return 1
     fi
-    # BusyBox knows only the short options.
-    wget -nv -t 1 -T 60 -c -O "$part" "$url"
+    # BusyBox's wget has no --version, and some of its builds crash on a timeout option.
+    set --
+    ! wget --version >/dev/null 2>&1 || set -- --no-verbose --tries 1 --timeout 60
+    wget "$@" -c -O "$part" "$url"
 }
 
 # Reconnects for as long as that brings new bytes. An interrupted run leaves them for the next.
