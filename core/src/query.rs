@@ -210,7 +210,6 @@ pub fn ask(store: &dyn Store, query: &Query, now: Timestamp) -> Result<Answer, S
             Answer::Scientists(scientist::page(store, after.as_ref(), *limit)?)
         }
         Query::Invites { after, limit } => Answer::Invites(store.invites(after.as_ref(), *limit)?),
-        // "Acts" are audit log entries.
         AuditLogQuery { before, limit } => AuditLogAnswer(store.audit_log(*before, *limit)?),
         Query::Ledger { skip, limit } => Answer::Ledger(store.ledger(*skip, *limit)?),
         Query::Evidence(id) => match store.host(*id)? {

@@ -24,7 +24,7 @@ impl ConsentMethod {
 }
 
 impl RunSpec {
-    /// The environment variables and output patterns, which sandbox profile 1 does not have.
+    /// The environment variables and output patterns, which sandbox profile 2 does not have.
     pub fn environment(&self) -> Option<&GuestEnvironment> {
         self.furniture.as_ref()
     }

@@ -7,7 +7,7 @@ use std::process::Command;
 use std::sync::Mutex;
 use std::thread;
 
-use manyhands::cc::tools::{Surroundings, Tools};
+use manyhands::cc::tools::{SearchPaths, Tools};
 use manyhands_test_support::campaign_size;
 use manyhands_test_support::trial::needs_full_run;
 
@@ -70,7 +70,7 @@ fn calls() -> BTreeMap<&'static str, &'static str> {
 
 /// The library's functions, each with whether its file calls a `__real_` function of libc.
 fn functions(folder: &Folder) -> Result<BTreeMap<String, bool>, String> {
-    let dump = Tools::find(&Surroundings::detect()).unwrap().prefix.join("bin/llvm-objdump");
+    let dump = Tools::find(&SearchPaths::detect()).unwrap().prefix.join("bin/llvm-objdump");
     if !dump.is_file() {
         return Err("llvm-objdump is not installed".into());
     }

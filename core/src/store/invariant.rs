@@ -165,7 +165,7 @@ fn check_counts<'a>(job: &Job, units: impl Iterator<Item = &'a WorkUnit>) -> Res
     ensure!(actual.total() == job.units_total, "job {}: wrong unit total", job.id)
 }
 
-/// `begun_ahead` equals the number of units that started ahead of the order.
+/// `started_ahead` equals the number of units that started ahead of the order.
 fn check_ahead<'a>(job: &Job, units: impl Iterator<Item = &'a WorkUnit>) -> Result<(), Violation> {
     if job.started_ahead() == 0 {
         // `check_counts` already compares the number of started units with the rows.

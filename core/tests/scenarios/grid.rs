@@ -375,7 +375,7 @@ impl Grid {
     }
 
     pub(crate) fn last_logged(&self) -> String {
-        self.store.acts(None, 1).unwrap().remove(0).what
+        self.store.audit_log(None, 1).unwrap().remove(0).what
     }
 
     pub(crate) fn why(&self, subject: Subject) -> String {

@@ -110,7 +110,7 @@ struct World {
 }
 
 impl World {
-    /// Starts with `founders` trusted hosts. `invalid_max` invalid results suspend a host.
+    /// `trusted` hosts start as trusted. `invalid_max` invalid results suspend a host.
     fn new(invalid_max: u32, trusted: u32) -> Self {
         let settings = Settings { open_enrolment: true, invalid_max, ..Settings::default() };
         let mut grid = Grid::with(settings);

@@ -57,7 +57,7 @@ proptest! {
     #[test]
     fn peers_that_see_only_the_origin_are_served_by_it(seed: u64, pieces in 1_u32..30) {
         let mut network = swarm(seed, 0, pieces);
-let origin = 0;
+        let origin = 0;
         for _peer in 0..4 {
             let host = network.add(Exchange::peer(geometry(pieces), Pieces::none(pieces)));
             network.link(origin, host);

@@ -21,7 +21,7 @@ const MEMBERS: &[(&str, &str)] = &[
     ("handing", "lease_sizing"),
     ("hoards", "leases_hoarded"),
     ("is_alone", "has_no_peers"),
-    ("is_blamed", "is_banned"),
+    ("is_blamed", "is_banned or deserves_ban"),
     ("is_voice", "has_vote"),
     ("is_well", "has_passed"),
     ("jobs_swept", "jobs_being_swept"),

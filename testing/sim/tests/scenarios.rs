@@ -1,6 +1,7 @@
 //! Tests that the built-in scenarios finish, are deterministic and match their snapshots.
 //!
-//! To accept a changed report, run `INSTA_UPDATE=always cargo quick snapshots` and review the diff.
+//! To accept a changed report, run this and review the diff:
+//! `INSTA_UPDATE=always cargo test --workspace --test simulations snapshots`.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,11 +1,12 @@
 //! The requests of the control socket, and their one-line text form.
 
-use crate::internal::CommandRequest;
 use std::fmt;
 use std::str::FromStr;
 
 use manyhands_core::base::time::Span;
 use manyhands_core::worker::governor::ControlCommand;
+
+use crate::internal::CommandRequest;
 
 /// The longest allowed snooze.
 pub const SNOOZE_MAX: Span = Span::hours(31 * 24);

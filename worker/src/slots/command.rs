@@ -75,7 +75,7 @@ pub struct RunSpec {
     pub seed: [u8; 32],
     /// The guest's resource limits.
     pub limits: Limits,
-    /// The environment variables and output patterns, which sandbox profile 1 does not have.
+    /// The environment variables and output patterns, which sandbox profile 2 does not have.
     pub furniture: Option<GuestEnvironment>,
     /// The checkpoint to resume from.
     pub resume: Option<PathBuf>,

@@ -210,7 +210,6 @@ impl Writer {
                 self.memory.trusted.put(&host);
                 self.memory.hosts.set_dirty(host.id, *host);
             }
-            // A host's audit counts in a job.
             PutHostJobStats(stats) => {
                 self.memory.job_stats.set_dirty((stats.job, stats.host), stats)
             }
@@ -257,7 +256,7 @@ impl Writer {
             Write::PutAccount(account) => accounts.set(account.key, account.clone()),
             Write::PutDispute(dispute) => index.put_dispute(dispute),
             Write::PutVolunteer(it) => last_ids.volunteer = last_ids.volunteer.max(it.id.0),
-            // Only the number of an audit log entry ("act") is tracked in memory.
+            // Only the number of an audit log entry is tracked in memory.
             AppendAuditLog(log_entry) => {
                 last_ids.set_audit_log_entry(last_ids.audit_log_entry().max(log_entry.number));
             }

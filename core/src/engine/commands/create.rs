@@ -3,8 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::job::order::Order;
-use crate::job::restrictions::RestrictionKeys;
 use rand_core::Rng;
 
 use crate::api::command::{ReuseMode, Submit};
@@ -17,6 +15,8 @@ use crate::engine::state::context::Context;
 use crate::engine::state::rows::Rows;
 use crate::job::Job;
 use crate::job::manifest::{Dependency, Manifest, profile};
+use crate::job::order::Order;
+use crate::job::restrictions::RestrictionKeys;
 use crate::job::workflow::{Links, Scope};
 use crate::query::reuse::has_results;
 use crate::store::{Store, StoreError, Write};

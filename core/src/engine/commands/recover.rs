@@ -25,7 +25,7 @@ pub(crate) fn lost_effects(store: &dyn Store) -> Result<Vec<Effect>, StoreError>
         let disputes = store.disputes(after, PAGE_MAX)?;
         let Some(last) = disputes.last() else { break };
         after = Some(last.unit);
-        let hosts = disputes.iter().flat_map(Dispute::called);
+        let hosts = disputes.iter().flat_map(Dispute::notified_hosts);
         effects.extend(hosts.map(|host| PromptEffect { host }));
     }
     for job in store.jobs_open(JOBS_OPEN_MAX)? {

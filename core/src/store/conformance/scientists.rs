@@ -40,7 +40,7 @@ pub fn invites_are_paged(fixture: &mut dyn Fixture) -> Outcome {
     Ok(())
 }
 
-/// The audit log (whose entries are `act`s) is paged newest first.
+/// The audit log is paged newest first.
 pub fn audit_log_is_paged_newest_first(fixture: &mut dyn Fixture) -> Outcome {
     let store = fixture.store();
     store.apply((1..5).map(|number| AppendAuditLog(log_entry(number))).collect())?;

@@ -59,9 +59,9 @@ proptest! {
         a in values(), b in values(), c in values(), d in values(),
     ) {
         let old = sweep([("n", a), ("m", b)]);
-let new = sweep([("m", c), ("n", d)]);
+        let new = sweep([("m", c), ("n", d)]);
         let before = seeds(&seeded(old.clone()));
-let after = seeds(&seeded(new.clone()));
+        let after = seeds(&seeded(new.clone()));
         prop_assert_eq!(BTreeSet::from_iter(&after).len(), after.len());
         let find = |seed| before.iter().zip(0..).find(|(it, _)| *it == seed).map(|(_, at)| at);
         prop_assert_eq!(sources(old, new), after.iter().map(find).collect::<Vec<_>>());

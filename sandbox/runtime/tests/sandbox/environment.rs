@@ -1,5 +1,4 @@
-//! Tests the Linux-like guest environment of sandbox profile 3 and later, which a unit enables by
-//! setting its guest environment.
+//! Tests the Linux-like guest environment of sandbox profile 3 and later.
 
 use manyhands_sandbox::{GuestEnvironment, Input, Limits, RunReport, Unit};
 
