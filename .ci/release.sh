@@ -28,7 +28,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 job=${1:?usage: .ci/release.sh JOB [ARGUMENT...]}
 if [ -z "${RELEASE_IS_MEASURED:-}" ]; then
-    RELEASE_IS_MEASURED=yes exec deploy/release/measure.py "$job" .ci/release.sh "$@"
+    RELEASE_IS_MEASURED=yes exec deploy/release/measure_job.py "$job" .ci/release.sh "$@"
 fi
 shift
 

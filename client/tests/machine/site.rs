@@ -21,12 +21,8 @@ pub(crate) fn people_join_submit_watch_fetch_and_cancel() -> Result<(), String> 
     browser.visit(&format!("http://{site}/?lang=en"));
     browser.follow("a.button");
     let command = browser.value("text('details[open] pre')");
-    let invite = command
-        .as_str()
-        .unwrap()
-        .strip_prefix("manyhands worker --join ")
-        .unwrap()
-        .trim_matches('\'');
+    let (_install, invite) = command.as_str().unwrap().split_once(" worker --join ").unwrap();
+    let invite = invite.trim_matches('\'');
 
     sign_in(&mut browser, &grid.ok(&["site"]));
     submit(&mut browser, &grid, "stdin = { file = '../../coordinator.key' }");

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs a command, and prints its time and its peak disk use.
 
-    measure.py NAME COMMAND...
+    measure_job.py NAME COMMAND...
 
 The disk use is the growth of the file systems of the current, home and temporary folders. It
 includes what other programs write meanwhile.
