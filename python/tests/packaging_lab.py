@@ -204,7 +204,7 @@ def main() -> int:
         return [python, "-m", "pip", "wheel", "--no-deps", "--no-cache-dir"]
 
     for owner, name, value in [
-        (sdk, "find", lambda _: Path("sdk")),
+        (sdk, "find", lambda: Path("sdk")),
         (cross, "pip_wheel", pip_wheel),
         (package, "extension_object", lambda root, module, content: content),
         (link, "link_program", lambda *_: b""),

@@ -44,7 +44,7 @@ def add(arguments: List[str], resources: contextlib.ExitStack) -> None:
     scratch = store.root() / ".scratch"
     scratch.mkdir(exist_ok=True)
     resources.callback(shutil.rmtree, scratch, ignore_errors=True)
-    Builder(scratch, resources, runtime.release).add(*arguments)
+    Builder(scratch, resources).add(*arguments)
 
 
 def remove(arguments: List[str], resources: contextlib.ExitStack) -> None:

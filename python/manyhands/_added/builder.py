@@ -70,14 +70,11 @@ def without_credentials(files: Files) -> Files:
 
 
 class Builder:
-    """One run of `manyhands python add`. `scratch` is on the store's file system.
+    """One run of `manyhands python add`. `scratch` is on the store's file system."""
 
-    `release` is the version of the runtimes for which it builds.
-    """
-
-    def __init__(self, scratch: Path, resources: contextlib.ExitStack, release: str) -> None:
+    def __init__(self, scratch: Path, resources: contextlib.ExitStack) -> None:
         self.resources = resources
-        self.sdk = sdk.find(release)
+        self.sdk = sdk.find()
         self.included = sdk.compiled_packages(self.sdk)
         self.bundled = sdk.packages(self.sdk).keys()
         self.fetcher = Fetcher(scratch, lambda python, tools:

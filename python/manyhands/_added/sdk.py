@@ -14,8 +14,11 @@ from .._build.package import MANIFEST, Package
 PACKAGE = "manyhands_runtime_sdk"
 
 
-def find(release: str, profile: Optional[str] = None) -> Path:
-    """The SDK's folder. If there is no local SDK, downloads it for the runtimes of `release`."""
+def find(release: Optional[str] = None, profile: Optional[str] = None) -> Path:
+    """The SDK's folder. If there is no local SDK, downloads it for the runtimes of `release`.
+
+    That is by default the version of the preferred runtime.
+    """
     for local in _runtime.local_wheels(PACKAGE):
         return unpack(local)
     for folder in _runtime.site_folders():
@@ -27,6 +30,7 @@ def find(release: str, profile: Optional[str] = None) -> Path:
                            "runtime-sdk --from URL-OR-FOLDER` with the location of the release "
                            "files, or ask your grid's operator to run `manyhands coordinator "
                            "release`")
+    release = release or _release.runtimes(profile)[0].release
     if _wheels.release(wheel, PACKAGE) != release:
         raise RuntimeError(f"{wheel.name} does not fit the local runtime wheels of version "
                            f"{release}; upgrade or remove them")
