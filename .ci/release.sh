@@ -41,14 +41,7 @@ version=$(deploy/release/version.sh)
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH CARGO_INCREMENTAL=0
 
-apt_install() {
-    local installed root=(env DEBIAN_FRONTEND=noninteractive)
-    installed=$(dpkg-query -W -f '${db:Status-Abbrev}\n' "$@" 2>/dev/null | grep -c '^ii' || true)
-    ((installed < $#)) || return 0
-    ((EUID == 0)) || root=(sudo "${root[@]}")
-    "${root[@]}" apt-get update -qq
-    "${root[@]}" apt-get install -y -qq --no-install-recommends "$@" >/dev/null
-}
+. .ci/apt.sh
 
 add_target() { [ -d "$(rustc --print sysroot)/lib/rustlib/$1" ] || rustup target add "$1"; }
 

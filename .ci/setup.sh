@@ -6,6 +6,7 @@
 lock_cache
 trim_cache
 . .ci/steps.sh
+. .ci/apt.sh
 
 # pip, npm, micromamba and `manyhands` name their cached files after the inputs themselves. The
 # month in a key renews what is not pinned.
@@ -41,14 +42,6 @@ forget_other_checkout() {
     echo "$checkout" >"$CARGO_TARGET_DIR/checkout"
 }
 forget_other_checkout
-
-apt_install() {
-    local installed
-    installed=$(dpkg-query -W -f '${db:Status-Abbrev}\n' "$@" 2>/dev/null | grep -c '^ii' || true)
-    ((installed < $#)) || return 0
-    apt-get update -qq
-    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >/dev/null
-}
 
 make_venv() {
     python3 -m venv "$1"

@@ -28,10 +28,8 @@ needed=(gcc-mingw-w64-x86-64-win32 nsis wixl msitools librsvg2-bin icoutils zip 
     openssl osslsigncode unzip iproute2 xvfb xauth xdotool imagemagick chromium
     curl make ninja-build patch tcl wasi-libc {clang,lld,llvm}-22 libclang-rt-22-dev
     lib{clang-rt,c++,c++abi}-22-dev-wasm32)
-if ! dpkg -s "${needed[@]}" >/dev/null 2>&1; then
-    apt-get update -qq
-    apt-get install -y -qq --no-install-recommends "${needed[@]}" >/dev/null
-fi
+. .ci/apt.sh
+apt_install "${needed[@]}"
 deploy/windows/wine.sh --install
 micromamba create -q -y -p "$work/python" -c conda-forge --override-channels --platform win-64 \
     python=3.12 >/dev/null

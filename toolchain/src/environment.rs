@@ -3,11 +3,13 @@
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
+use manyhands_os::command_line::shell_quote;
+
 use super::abi::Abi;
 use super::library::Store;
 use super::staging::create_once;
 use super::tools::{MARKER, SearchPaths, Tools};
-use super::wrappers::{self, HOST_CC, HOST_CXX, quoted};
+use super::wrappers::{self, HOST_CC, HOST_CXX};
 
 /// Defaults for `configure`. Without them libtool would build shared libraries.
 const SITE: &str = "\
@@ -35,10 +37,11 @@ impl Environment {
     pub fn write(&self, tools: &Tools) -> io::Result<String> {
         let files = self.files(tools)?;
         let variables = self.variables(tools, &files);
-        let lines = variables.iter().map(|(name, it)| format!("export {name}={}\n", quoted(it)));
+        let lines =
+            variables.iter().map(|(name, it)| format!("export {name}={}\n", shell_quote(it)));
         let mut lines = lines.collect::<Vec<_>>().concat();
         for folder in self.library_programs(tools).filter(|it| it.is_dir()) {
-            lines.extend(["export PATH=", &quoted(folder.display()), ":\"$PATH\"\n"]);
+            lines.extend(["export PATH=", &shell_quote(folder.display()), ":\"$PATH\"\n"]);
         }
         Ok(format!("{lines}# meson setup --cross-file {}\n", files.join("meson.ini").display()))
     }

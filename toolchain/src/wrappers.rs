@@ -1,9 +1,10 @@
 //! Shell scripts that stand in for the host's compilers and binary tools.
 
 use std::ffi::OsString;
-use std::fmt::Display;
 use std::path::Path;
 use std::{env, fs, io};
+
+use manyhands_os::command_line::shell_quote;
 
 use super::sysroot::{self, SysrootError};
 use super::tools::{SearchPaths, Tools};
@@ -34,9 +35,10 @@ done
 
 /// Name and text of each wrapper. `program` is this executable.
 pub(super) fn scripts(program: &Path, tools: &Tools, host: &SearchPaths) -> Vec<(String, String)> {
-    let exec = |path: &Path, first: &str| format!("exec {} {first} \"$@\"", quoted(path.display()));
+    let exec =
+        |path: &Path, first: &str| format!("exec {} {first} \"$@\"", shell_quote(path.display()));
     let path = env::join_paths(&host.path).unwrap_or_default();
-    let on_host = |tool: &str| format!("PATH={}\nexec {tool} \"$@\"", quoted(path.display()));
+    let on_host = |tool: &str| format!("PATH={}\nexec {tool} \"$@\"", shell_quote(path.display()));
     let fortran_cpp = format!("case \" $* \" in {FORTRAN_CPP}) {} ;; esac", on_host("cpp"));
     let mut commands = vec![
         ("cc gcc clang", exec(program, "cc")),
@@ -49,7 +51,10 @@ pub(super) fn scripts(program: &Path, tools: &Tools, host: &SearchPaths) -> Vec<
         // Only the last argument is an archive.
         (
             "ranlib gcc-ranlib",
-            format!("for last; do :; done\nexec {} s \"$last\"", quoted(tools.archiver.display())),
+            format!(
+                "for last; do :; done\nexec {} s \"$last\"",
+                shell_quote(tools.archiver.display())
+            ),
         ),
         ("strip", STRIP.to_owned()),
         // `cpp` reads standard input if it has no file, and treats every file as C.
@@ -111,20 +116,4 @@ fn aliases(name: &str) -> Vec<String> {
     }
     let prefixed = |triple| names.iter().map(move |name| format!("{triple}{name}"));
     TRIPLES.into_iter().chain([""]).flat_map(prefixed).collect()
-}
-
-/// Quotes a value for a POSIX shell.
-pub(super) fn quoted(value: impl Display) -> String {
-    format!("'{}'", value.to_string().replace('\'', r"'\''"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn values_are_quoted_for_a_shell() {
-        assert_eq!(quoted("/bin/manyhands cc"), "'/bin/manyhands cc'");
-        assert_eq!(quoted("it's"), r"'it'\''s'");
-    }
 }

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use manyhands_test_support::campaign_size;
 use manyhands_test_support::grid::{Grid, example};
+use manyhands_test_support::trial::needs_programs;
 
 use crate::Folder;
 
@@ -12,7 +13,7 @@ const NATIVE: &str = "-I/usr/include/boinc -lboinc_api -lboinc";
 
 fn with_native_library() -> Result<Folder, String> {
     let folder = Folder::new()?;
-    folder.needs("g++ make")?;
+    needs_programs("g++ make")?;
     let has_library = Path::new("/usr/include/boinc/boinc_api.h").is_file();
     has_library.then_some(folder).ok_or_else(|| "libboinc-app-dev is not installed".into())
 }

@@ -1,6 +1,6 @@
 //! Builds that were written for GCC on x86-64 Linux.
 
-use manyhands_test_support::trial::pinned_source;
+use manyhands_test_support::trial::{needs_programs, pinned_source};
 
 use crate::Folder;
 
@@ -26,7 +26,7 @@ answer.h: generate.c
 
 pub(crate) fn makefile_that_names_gcc_builds() -> Result<(), String> {
     let folder = Folder::new()?;
-    folder.needs("make cc")?;
+    needs_programs("make cc")?;
     folder.write("Makefile", MAKEFILE);
     folder.write(
         "generate.c",
@@ -117,7 +117,7 @@ pub(crate) fn own_shared_libraries_are_linked_statically() -> Result<(), String>
 
 pub(crate) fn shared_libraries_keep_archives_and_constructor_order() -> Result<(), String> {
     let folder = Folder::new()?;
-    folder.needs("g++")?;
+    needs_programs("g++")?;
     folder.write(
         "part.cc",
         r#"extern "C" int puts(const char *);
@@ -147,7 +147,7 @@ pub(crate) fn shared_libraries_keep_archives_and_constructor_order() -> Result<(
 
 pub(crate) fn cmake_project_with_own_compiler_and_shared_library_builds() -> Result<(), String> {
     let folder = Folder::new()?;
-    folder.needs("cmake make")?;
+    needs_programs("cmake make")?;
     folder.write(
         "CMakeLists.txt",
         "cmake_minimum_required(VERSION 3.13)
@@ -168,7 +168,7 @@ pub(crate) fn cmake_project_with_own_compiler_and_shared_library_builds() -> Res
 
 pub(crate) fn meson_probes_find_the_platform() -> Result<(), String> {
     let folder = Folder::new()?;
-    folder.needs("meson ninja")?;
+    needs_programs("meson ninja")?;
     folder.write(
         "meson.build",
         "project('probes', 'c')
@@ -185,7 +185,7 @@ pub(crate) fn meson_probes_find_the_platform() -> Result<(), String> {
 
 pub(crate) fn stale_native_objects_are_reported() -> Result<(), String> {
     let folder = Folder::new()?;
-    folder.needs("make gcc")?;
+    needs_programs("make gcc")?;
     folder.write("Makefile", "program: program.o\n\tgcc program.o -o program\n");
     folder.write("program.c", "int main(void) { return 0; }");
     folder.expect("make && $M cc --run make", 0, "nothing was compiled");
@@ -350,7 +350,7 @@ pub(crate) fn code_that_assumes_a_64_bit_long_is_fixed_or_reported() -> Result<(
 
 pub(crate) fn zlib_is_found_once_installed() -> Result<(), String> {
     let folder = Folder::new()?;
-    folder.needs("make")?;
+    needs_programs("make")?;
     let archive = pinned_source("zlib")?;
     folder.write(
         "program.c",

@@ -4,7 +4,7 @@ use std::fs;
 
 use manyhands::cc::tools::SearchPaths;
 use manyhands_test_support::grid::{Grid, example};
-use manyhands_test_support::trial::Test;
+use manyhands_test_support::trial::{Test, needs_programs};
 use manyhands_test_support::{campaign_size, trials};
 
 use crate::Folder;
@@ -35,7 +35,7 @@ pub(crate) const TESTS: &[(&str, Test)] = trials!(
 
 fn with_flang() -> Result<Folder, String> {
     let folder = Folder::new()?;
-    folder.needs("flang-22 gfortran").map(|()| folder)
+    needs_programs("flang-22 gfortran").map(|()| folder)
 }
 
 fn equals_gfortran(program: &str, options: &str) -> Result<(), String> {
@@ -337,7 +337,7 @@ fn fortran_limits_are_reported() -> Result<(), String> {
 
 fn fortran_modules_build_with_cmake_meson_and_make() -> Result<(), String> {
     let folder = with_flang()?;
-    folder.needs("cmake meson ninja")?;
+    needs_programs("cmake meson ninja")?;
     folder.write("a.f90", "module top\ninterface\nmodule subroutine s\nend\nend interface\nend");
     folder.write("b.f90", "submodule (top) b\ncontains\nmodule subroutine s\nstop CODE\nend\nend");
     folder.write("main.f", "      use top\n      include 'call.h'\n      end\n");

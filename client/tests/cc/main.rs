@@ -23,7 +23,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Output};
 
 use manyhands::cc::tools::{SearchPaths, Tools};
-use manyhands_test_support::trial::{self, Test, needs_sysroot};
+use manyhands_test_support::trial::{self, Test, needs_programs, needs_sysroot};
 use manyhands_test_support::trials;
 
 use crate::builds::{
@@ -170,15 +170,6 @@ impl Folder {
             done"#;
         self.expect(script, 0, "");
     }
-
-    /// Returns a reason to skip the test if any of `programs` is not installed.
-    fn needs(&self, programs: &str) -> Result<(), String> {
-        let is_missing = |it: &&str| self.shell(&format!("command -v {it}")).0 != 0;
-        programs
-            .split(' ')
-            .find(is_missing)
-            .map_or(Ok(()), |it| Err(format!("{it} is not installed")))
-    }
 }
 
 fn c_program_uses_threads_and_files() -> Result<(), String> {
@@ -213,7 +204,7 @@ fn c_program_uses_threads_and_files() -> Result<(), String> {
 
 fn check_compares_a_c_program_with_its_native_build() -> Result<(), String> {
     let folder = Folder::new()?;
-    folder.needs("gcc")?;
+    needs_programs("gcc")?;
     if !cfg!(target_pointer_width = "64") {
         return Err("the native build needs a 64-bit `long`".into());
     }

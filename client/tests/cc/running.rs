@@ -1,6 +1,7 @@
 //! The stack of a trap, and the clock that advances with work.
 
 use manyhands_test_support::grid::Grid;
+use manyhands_test_support::trial::needs_programs;
 use serde_json::{Value, json};
 
 use crate::Folder;
@@ -88,7 +89,7 @@ pub(crate) fn silent_failure_names_its_files() -> Result<(), String> {
 
 pub(crate) fn files_may_be_named_like_folders() -> Result<(), String> {
     let folder = Folder::new()?;
-    folder.needs("gcc")?;
+    needs_programs("gcc")?;
     folder.write(
         "a.c",
         r#"#include <stdio.h>

@@ -5,6 +5,7 @@ use std::fs;
 
 use manyhands_test_support::campaign_size;
 use manyhands_test_support::grid::Grid;
+use manyhands_test_support::trial::needs_programs;
 
 use crate::Folder;
 
@@ -127,7 +128,7 @@ pub(crate) fn fortran_idioms_give_distinct_streams() -> Result<(), String> {
           end subroutine
         end program";
     let folder = Folder::new()?;
-    folder.needs("flang-22")?;
+    needs_programs("flang-22")?;
     assert_distinct(&folder, ("fc", "seeds.f90", source), 6);
     Ok(())
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use manyhands_test_support::grid::{Grid, example};
-use manyhands_test_support::trial::{needs_full_run, pinned_source};
+use manyhands_test_support::trial::{needs_full_run, needs_programs, pinned_source};
 
 use crate::Folder;
 
@@ -45,7 +45,7 @@ fn code_of(folder: &Folder, name: &str) -> [u8; 32] {
 
 pub(crate) fn geng_example_lists_every_graph_once() -> Result<(), String> {
     let folder = Folder::new()?;
-    folder.needs("clang-22")?;
+    needs_programs("clang-22")?;
     let (archive, example) = (pinned_source("nauty")?, example("geng"));
     let example = example.display();
     let build = format!("OUTPUT=geng.wasm '{example}/build.sh' '{archive}'");

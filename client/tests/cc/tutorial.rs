@@ -3,13 +3,15 @@
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Command, Stdio};
 
+use manyhands_test_support::trial::needs_programs;
+
 use crate::Folder;
 
 const PAGE: &str = include_str!("../../../docs/tutorial.md");
 
 pub(crate) fn tutorial_ends_with_verified_results() -> Result<(), String> {
     let folder = Folder::new()?;
-    folder.needs("bash cc timeout")?;
+    needs_programs("bash cc timeout")?;
     folder.write("collatz.c", blocks("c").next().unwrap());
     folder.write("job.toml", blocks("toml").next().unwrap());
 

@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use manyhands_test_support::trial::needs_programs;
+
 use crate::Folder;
 
 /// Each instruction set: its name in `/proc/cpuinfo`, GCC's option, and GCC's headers.
@@ -18,7 +20,7 @@ const SETS: [(&str, &str, &str); 8] = [
 
 pub(crate) fn intrinsics_equal_the_hardware() -> Result<(), String> {
     let folder = Folder::new()?;
-    folder.needs("gcc python3")?;
+    needs_programs("gcc python3")?;
     let has = |name: &str| folder.shell(&format!("grep -qw {name} /proc/cpuinfo")).0 == 0;
     has(SETS[0].0).then_some(()).ok_or("the reference is an x86-64 processor")?;
     let sets = SETS.iter().filter(|set| has(set.0));

@@ -9,17 +9,13 @@ use std::process::{Command, Output};
 use manyhands_test_support::release::{
     Release, VERSION, as_user, commands, file_names, grid_with_site,
 };
+use manyhands_test_support::trial::needs_programs;
 use nix::sys::signal::{Signal, killpg};
 
 use crate::disk::Disk;
 use crate::grid::Grid;
 use crate::http::Address;
 use crate::process::{Process, assert_fails, stdout};
-
-fn needs(programs: &str) -> Result<(), String> {
-    let is_missing = |it: &&str| Command::new(it).arg("--version").output().is_err();
-    programs.split(' ').find(is_missing).map_or(Ok(()), |it| Err(format!("needs {it}")))
-}
 
 fn join_line(site: &Address) -> String {
     commands(&site.request("GET", "/join", "", "").body).remove(0)
@@ -49,7 +45,7 @@ fn serve(grid: &Grid, release: &Release, program: &[u8]) {
 }
 
 pub(crate) fn line_of_the_join_page_leads_to_an_accepted_unit_and_updates() -> Result<(), String> {
-    needs("curl")?;
+    needs_programs("curl")?;
     let (mut grid, site) = grid_with_site("[limits]\ndownloads_per_s = '1 GiB'\n");
     // This release has no program, so the coordinator offers its own.
     let release = Release::new(grid.path("release"));
@@ -81,7 +77,7 @@ pub(crate) fn line_of_the_join_page_leads_to_an_accepted_unit_and_updates() -> R
 }
 
 pub(crate) fn bad_or_killed_download_installs_nothing() -> Result<(), String> {
-    needs("curl wget")?;
+    needs_programs("curl wget")?;
     let (grid, site) = grid_with_site("[limits]\ndownloads_per_s = '64 KiB'\n");
     let (release, home) = (Release::new(grid.path("release")), grid.path("home"));
     let line = join_line(&site);
@@ -121,7 +117,7 @@ pub(crate) fn bad_or_killed_download_installs_nothing() -> Result<(), String> {
 }
 
 pub(crate) fn second_grid_announces_itself_and_can_be_undone() -> Result<(), String> {
-    needs("curl")?;
+    needs_programs("curl")?;
     let (grid, site) = grid_with_site("");
     serve(&grid, &Release::new(grid.path("release")), &stand_in(VERSION, 300_000));
     let folder = grid.path("home/.local/bin");
@@ -145,7 +141,7 @@ pub(crate) fn second_grid_announces_itself_and_can_be_undone() -> Result<(), Str
 }
 
 pub(crate) fn full_disk_installs_nothing() -> Result<(), String> {
-    needs("curl")?;
+    needs_programs("curl")?;
     let (grid, site) = grid_with_site("");
     let _disk = Disk::mount(grid.path("home"), 1)?;
     let release = Release::new(grid.path("release"));

@@ -1,5 +1,7 @@
 //! The script that installs Manyhands from a grid, on Linux and macOS.
 
+use manyhands_os::command_line::shell_quote;
+
 use crate::key::Key;
 use crate::store::Program;
 
@@ -16,7 +18,6 @@ pub fn install_script(releases: &str, key: Option<&Key>, programs: &[Program]) -
     };
     let programs: String = programs.iter().map(line).collect();
     let key = key.map(Key::to_string).unwrap_or_default();
-    let [releases, key, programs] = [releases, &key, &programs].map(|it| it.replace('\'', r"'\''"));
-    SCRIPT
-        .replace(PLACEHOLDER, &format!("releases='{releases}'\nkey='{key}'\nprograms='{programs}'"))
+    let [releases, key, programs] = [releases, &key, &programs].map(shell_quote);
+    SCRIPT.replace(PLACEHOLDER, &format!("releases={releases}\nkey={key}\nprograms={programs}"))
 }

@@ -43,6 +43,16 @@ pub fn needs_full_run() -> Result<(), String> {
     campaign_size(Err("long: run .ci/full campaigns".to_owned()), Ok(()))
 }
 
+/// Skips a test unless all of the space-separated `programs` are installed.
+pub fn needs_programs(programs: &str) -> Result<(), String> {
+    let is_installed = |name: &str| {
+        let found = Command::new("sh").args(["-c", "command -v \"$0\"", name]).output();
+        found.is_ok_and(|it| it.status.success())
+    };
+    let missing = programs.split(' ').find(|it| !is_installed(it));
+    missing.map_or(Ok(()), |it| Err(format!("{it} is not installed")))
+}
+
 /// Returns the path of a file from `deploy/sources/pins.txt`. Tests download these files only if
 /// `MANYHANDS_SOURCES` names a folder for them.
 pub fn pinned_source(name: &str) -> Result<String, String> {

@@ -13,7 +13,7 @@ use manyhands_toolchain::staging::create_once;
 use manyhands_toolchain::tools::SearchPaths;
 
 use super::download::cannot_write;
-use super::release_file;
+use super::release_file::{self, unpack_any};
 
 /// The name that `--install` takes.
 pub(super) const NAME: &str = "compiler";
@@ -36,11 +36,12 @@ pub(super) fn install(cache: &Path, supplied: &[&Path]) -> Result<(), Failure> {
     let folder = create_once(compiler_folder(cache), cannot_write, |staging| {
         let prefix = staging.join(NAME);
         if !supplied.is_empty() {
-            return unpack_any(supplied, &prefix).map(|()| prefix);
+            unpack_any(supplied, &prefix, check).map_err(Failure::bad_input)?;
+            return Ok(prefix);
         }
         match (release_file::download(NAME)?, find_client()) {
             (Some(file), _) => {
-                unpack_any(&[&file], &prefix).map_err(|it| Failure::failed(it.message()))?;
+                unpack_any(&[&file], &prefix, check).map_err(Failure::failed)?;
                 // It is large, and needed only once.
                 drop(disk::remove_file(&file));
                 Ok(prefix)
@@ -70,18 +71,6 @@ pub(super) fn find_client() -> Option<PathBuf> {
         let activated = || std::env::var_os(variable).map(PathBuf::from).filter(|it| it.is_file());
         paths.find_program(name).or_else(activated)
     })
-}
-
-fn unpack_any(files: &[&Path], prefix: &Path) -> Result<(), Failure> {
-    let mut problems = Vec::new();
-    for file in files {
-        match release_file::unpack(file, prefix).and_then(|()| check(prefix)) {
-            Ok(()) => return Ok(()),
-            Err(problem) => problems.push(format!("cannot use {}: {problem}", file.display())),
-        }
-        disk::remove(prefix)?;
-    }
-    Err(Failure::bad_input(problems.join("; ")))
 }
 
 /// Checks that the installation's clang and linker run on this machine.

@@ -41,6 +41,27 @@ pub(super) fn unpack(file: &Path, target: &Path) -> Result<(), String> {
     result.map_err(|error| advice::file(cause(&error)))
 }
 
+/// Unpacks the first of `files` that passes `check` as `target`.
+pub(super) fn unpack_any(
+    files: &[&Path],
+    target: &Path,
+    check: fn(&Path) -> Result<(), String>,
+) -> Result<(), String> {
+    let mut problems = Vec::new();
+    for file in files {
+        match unpack(file, target).and_then(|()| check(target)) {
+            Ok(()) => return Ok(()),
+            Err(problem) => problems.push(unusable(file, &problem)),
+        }
+        disk::remove(target).map_err(|error| advice::file(&error))?;
+    }
+    Err(problems.join("; "))
+}
+
+pub(super) fn unusable(file: &Path, problem: &str) -> String {
+    format!("cannot use {}: {problem}", file.display())
+}
+
 fn extract(file: &Path, folder: &Path) -> io::Result<()> {
     let mut file = BufReader::new(File::open(file)?);
     let reader: Box<dyn Read> = match file.fill_buf()? {

@@ -7,12 +7,13 @@ use std::{env, fs, io};
 
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::Terminal;
+use manyhands_os::disk;
 use manyhands_toolchain::staging::create_once;
 use manyhands_toolchain::sysroot64::{self, ID_FILE};
 use manyhands_toolchain::tools::Tools;
 
 use super::download::{cannot_write, shell};
-use super::release_file;
+use super::release_file::{self, unpack_any, unusable};
 
 /// The name that `--install` takes.
 pub(super) const NAME: &str = "sysroot";
@@ -27,10 +28,15 @@ const RELEASE_FOLDERS: [&str; 2] = [".", "../share/manyhands"];
 pub(super) fn ensure(tools: &Tools, cache: &Path, supplied: &[&Path]) -> Result<PathBuf, Failure> {
     create_once(sysroot64::folder(cache), cannot_write, |staging| {
         let sysroot = staging.join(NAME);
+        let warn = |it: &str| Terminal::detect().note(&format!("manyhands cc: warning: {it}"));
         if !supplied.is_empty() {
-            unpack_any(supplied, &sysroot)?;
-        } else if let Some(Err(problem)) = shipped_file().map(|file| unpack(&file, &sysroot)) {
-            Terminal::detect().note(&format!("manyhands cc: warning: {problem}"));
+            unpack_any(supplied, &sysroot, check_id).map_err(|problem| {
+                Failure::bad_input(problem).hint(format!("use the release file {RELEASE_FILE}"))
+            })?;
+        } else if let Some(file) = shipped_file()
+            && let Err(problem) = unpack_any(&[&file], &sysroot, check_id)
+        {
+            warn(&problem);
         }
         if !sysroot.exists()
             && let Some(file) = release_file::download(NAME)?
@@ -38,8 +44,9 @@ pub(super) fn ensure(tools: &Tools, cache: &Path, supplied: &[&Path]) -> Result<
             release_file::unpack(&file, &sysroot)
                 .map_err(|it| Failure::failed(unusable(&file, &it)))?;
             // A build from source can have a release's version number, but other libraries.
-            if let Err(problem) = check_id(&file, &sysroot) {
-                Terminal::detect().note(&format!("manyhands cc: warning: {problem}"));
+            if let Err(problem) = check_id(&sysroot) {
+                warn(&unusable(&file, &problem));
+                disk::remove(&sysroot)?;
             }
         }
         if !sysroot.exists() {
@@ -55,35 +62,9 @@ pub(super) fn shipped_file() -> Option<PathBuf> {
     files.into_iter().find(|file| file.is_file())
 }
 
-fn unpack_any(files: &[&Path], sysroot: &Path) -> Result<(), Failure> {
-    let mut problems = Vec::new();
-    for file in files {
-        match unpack(file, sysroot) {
-            Ok(()) => return Ok(()),
-            Err(problem) => problems.push(problem),
-        }
-    }
-    Err(Failure::bad_input(problems.join("; "))
-        .hint(format!("use the release file {RELEASE_FILE}")))
-}
-
-/// Unpacks a release file. After a failure, the folder `sysroot` does not exist.
-fn unpack(file: &Path, sysroot: &Path) -> Result<(), String> {
-    release_file::unpack(file, sysroot).map_err(|problem| unusable(file, &problem))?;
-    check_id(file, sysroot)
-}
-
-/// Removes the unpacked `sysroot` unless it is this program's.
-fn check_id(file: &Path, sysroot: &Path) -> Result<(), String> {
-    if fs::read_to_string(sysroot.join(ID_FILE)).is_ok_and(|it| it == sysroot64::id()) {
-        return Ok(());
-    }
-    drop(fs::remove_dir_all(sysroot));
-    Err(unusable(file, "it is not the sysroot of this release"))
-}
-
-fn unusable(file: &Path, problem: &str) -> String {
-    format!("cannot use {}: {problem}", file.display())
+fn check_id(sysroot: &Path) -> Result<(), String> {
+    let is_ours = fs::read_to_string(sysroot.join(ID_FILE)).is_ok_and(|it| it == sysroot64::id());
+    is_ours.then_some(()).ok_or_else(|| "it is not the sysroot of this release".to_owned())
 }
 
 fn build(tools: &Tools, staging: &Path, sysroot: &Path) -> Result<(), Failure> {

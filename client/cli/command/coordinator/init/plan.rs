@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use clap::ValueEnum;
 use manyhands_console::failure::Failure;
+use manyhands_os::command_line::for_user;
 use toml::Value;
 
 pub(super) const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
@@ -146,7 +147,7 @@ impl Plan {
 
     pub(super) fn next_steps(&self, file: &Path, knows_release: bool) -> String {
         let release = if knows_release { "release" } else { "release FOLDER --key KEY" };
-        let (config, data) = (quoted(file), quoted(&self.data));
+        let (config, data) = (for_user(file.display()), for_user(self.data.display()));
         let (site, is_public) = (self.site_listen(), self.kind == Kind::Public);
         let port = self.listen().port();
         let ports = match &self.https {
@@ -171,16 +172,6 @@ impl Plan {
         ];
         let steps = (1..).zip(steps.into_iter().flatten());
         steps.fold("\nNext steps:".to_owned(), |all, (number, it)| format!("{all}\n{number}. {it}"))
-    }
-}
-
-/// A path as an argument for a shell.
-fn quoted(path: &Path) -> String {
-    let text = path.display().to_string();
-    match text.chars().all(|it| it.is_alphanumeric() || "/._-".contains(it)) {
-        true => text,
-        false if cfg!(windows) => format!("\"{text}\""),
-        false => format!("'{}'", text.replace('\'', r"'\''")),
     }
 }
 
