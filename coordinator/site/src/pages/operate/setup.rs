@@ -8,8 +8,6 @@ use tonic::Status;
 use crate::content::PRIVACY;
 use crate::{Context, public_invite};
 
-const ADD_RELEASE: &str = "manyhands coordinator release";
-
 /// A problem, and the command or file that mends it.
 type Finding = (String, String);
 
@@ -19,7 +17,7 @@ pub(super) async fn render(cx: &Context) -> Result<Markup, Status> {
         None => {
             let text = cx.t("The grid has no release. Only machines of the server's kind can \
                 install from it, and scientists get no compiler, sysroot or Python runtimes.");
-            vec![(text.to_owned(), ADD_RELEASE.to_owned())]
+            vec![needs_release(cx, text)]
         }
     };
     if public_invite::usable(&cx.site).await?.is_none() {
@@ -64,5 +62,10 @@ async fn release_findings(cx: &Context, release: &Offer) -> Vec<Finding> {
             cx.format("The server runs {}, which the grid does not offer.", &[&current.to_string()])
         }),
     ];
-    problems.into_iter().flatten().map(|problem| (problem, ADD_RELEASE.to_owned())).collect()
+    problems.into_iter().flatten().map(|problem| needs_release(cx, &problem)).collect()
+}
+
+fn needs_release(cx: &Context, problem: &str) -> Finding {
+    let advice = cx.t("Add a complete release with this command:");
+    (format!("{problem} {advice}"), "manyhands coordinator release".to_owned())
 }
