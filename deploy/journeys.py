@@ -85,6 +85,7 @@ class Shell:
         self.pid, self.terminal = pty.fork()
         if self.pid == 0:
             os.fchown(0, USER, USER)
+            signal.signal(signal.SIGHUP, signal.SIG_DFL)
             os.execvp("chroot", [
                 "chroot", f"--userspec={USER}:{USER}", f"--groups={USER}", str(root), "env", "-i",
                 "HOME=/home/user", "PATH=/usr/bin:/bin", "TERM=dumb", "bash", "--norc", "-e",
@@ -129,8 +130,9 @@ def new_user(system: Path, work: Path) -> Iterator[Shell]:
     try:
         shell = Shell(root)
         yield shell
-        # Closing the terminal ends its programs.
+        # Closing the terminal ends its programs. None may compute for the next journey.
         os.close(shell.terminal)
+        subprocess.run(["pidwait", "--uid", str(USER)], timeout=TIMEOUT_S)
         os.waitpid(shell.pid, 0)
     finally:
         subprocess.run(["umount", "--lazy", root], check=True)

@@ -12,7 +12,8 @@ use tracing_subscriber::fmt::format::debug_fn;
 pub(crate) fn to_stderr(terminal: Terminal) {
     let filter =
         EnvFilter::try_from_env("MANYHANDS_LOG").unwrap_or_else(|_| EnvFilter::new("warn"));
-    let log = tracing_subscriber::fmt().with_env_filter(filter);
+    // The library would report a failed write to standard error too, and panic when that fails.
+    let log = tracing_subscriber::fmt().with_env_filter(filter).log_internal_errors(false);
     if std::env::var("MANYHANDS_LOG_FORMAT").is_ok_and(|format| format == "json") {
         return log.with_writer(|| JsonLines).json().flatten_event(true).init();
     }

@@ -23,6 +23,7 @@ mod documentation;
 mod examples;
 mod failing_programs;
 mod handover;
+mod hangup;
 mod joining;
 mod large_results;
 mod large_units;

@@ -1,14 +1,20 @@
 //! Shutdown signals on Unix.
 
+use std::mem::MaybeUninit;
+use std::ptr;
+
+use nix::libc;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::failure::Failure;
 
-/// Handlers for Ctrl-C and SIGTERM, which replace the default of terminating the process.
+/// Handlers for Ctrl-C, SIGTERM and SIGHUP, which replace the default of terminating the process.
 #[derive(Debug)]
 pub struct Signals {
     interrupt: Signal,
     terminate: Signal,
+    /// The closing of the terminal. `None` under `nohup`.
+    hangup: Option<Signal>,
 }
 
 impl Signals {
@@ -16,14 +22,17 @@ impl Signals {
     pub fn listen() -> Result<Self, Failure> {
         let interrupt = signal(SignalKind::interrupt())?;
         let terminate = signal(SignalKind::terminate())?;
-        Ok(Self { interrupt, terminate })
+        let hangup = (!is_hangup_ignored()).then(|| signal(SignalKind::hangup())).transpose()?;
+        Ok(Self { interrupt, terminate, hangup })
     }
 
-    /// Waits for either signal.
+    /// Waits for any of the signals.
     pub async fn next(&mut self) {
+        let hangup = async { self.hangup.as_mut()?.recv().await };
         tokio::select! {
             _ = self.interrupt.recv() => {}
             _ = self.terminate.recv() => {}
+            Some(()) = hangup => {}
         }
     }
 
@@ -31,6 +40,17 @@ impl Signals {
     /// sends it to every process of a job, and the job's script may also forward it.
     pub async fn forced(&mut self) {
         self.interrupt.recv().await;
+    }
+}
+
+/// Whether this process ignores SIGHUP.
+#[expect(unsafe_code, reason = "nix can read a signal's action only by replacing it")]
+fn is_hangup_ignored() -> bool {
+    let mut action = MaybeUninit::<libc::sigaction>::zeroed();
+    // SAFETY: Without a new action, the call only writes to `action`, for which zeros are valid.
+    unsafe {
+        libc::sigaction(libc::SIGHUP, ptr::null(), action.as_mut_ptr());
+        action.assume_init().sa_sigaction == libc::SIG_IGN
     }
 }
 
