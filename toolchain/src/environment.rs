@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-use manyhands_os::command_line::shell_quote;
+use manyhands_os::internal::shell_quote;
 
 use super::abi::Abi;
 use super::library::Store;

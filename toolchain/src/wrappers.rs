@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::{env, fs, io};
 
-use manyhands_os::command_line::shell_quote;
+use manyhands_os::internal::shell_quote;
 
 use super::sysroot::{self, SysrootError};
 use super::tools::{SearchPaths, Tools};

@@ -1,27 +1,6 @@
-//! Quotes the arguments of command lines.
+//! Windows command lines. A process gets one string, which its C runtime splits into arguments.
 
-use std::fmt::Display;
-
-/// Quotes a value for a POSIX shell.
-#[must_use]
-pub fn shell_quote(value: impl Display) -> String {
-    format!("'{}'", value.to_string().replace('\'', r"'\''"))
-}
-
-/// Quotes a word for a command that the user is to paste, if the word needs it.
-#[must_use]
-pub fn for_user(word: impl Display) -> String {
-    let text = word.to_string();
-    let is_plain = |it: char| it.is_alphanumeric() || "/._-".contains(it);
-    match !text.is_empty() && text.chars().all(is_plain) {
-        true => text,
-        false if cfg!(windows) => format!("\"{text}\""),
-        false => shell_quote(text),
-    }
-}
-
-/// Joins arguments into the one string that a Windows process gets, so that its C runtime splits
-/// them back unchanged. Not safe for `cmd.exe`.
+/// Joins arguments so that the C runtime splits them back unchanged. Not safe for `cmd.exe`.
 #[must_use]
 pub fn join<S: AsRef<str>>(args: &[S]) -> String {
     args.iter().map(|arg| quote(arg.as_ref())).collect::<Vec<_>>().join(" ")
@@ -47,13 +26,6 @@ fn quote(arg: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn values_are_quoted_for_a_shell() {
-        assert_eq!(shell_quote("/bin/manyhands cc"), "'/bin/manyhands cc'");
-        assert_eq!(shell_quote("it's"), r"'it'\''s'");
-        assert_eq!(for_user("/srv/grid-1"), "/srv/grid-1");
-    }
 
     #[test]
     fn arguments_are_quoted_by_the_c_runtimes_rules() {

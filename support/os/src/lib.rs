@@ -3,6 +3,7 @@
 pub mod advice;
 pub mod command_line;
 pub mod disk;
+pub mod internal;
 pub mod user_cache;
 #[cfg(windows)]
 pub mod windows;

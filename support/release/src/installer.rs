@@ -1,6 +1,6 @@
 //! The script that installs Manyhands from a grid, on Linux and macOS.
 
-use manyhands_os::command_line::shell_quote;
+use manyhands_os::internal::shell_quote;
 
 use crate::key::Key;
 use crate::store::Program;

@@ -11,6 +11,7 @@ use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::net::IpAddr;
 use std::ops::Range;
+use std::panic::RefUnwindSafe;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::SystemTime;
@@ -53,6 +54,10 @@ pub struct Store {
     digests: Mutex<BTreeMap<PathBuf, (Stamp, Sha256)>>,
     throttle: Throttle,
 }
+
+// A panic leaves the digests and the throttle valid. The site's `GridInfo` holds a store, and was
+// released with this trait.
+impl RefUnwindSafe for Store {}
 
 impl Store {
     /// Serves the releases in a data folder, at `bytes_per_s` for all downloads together.

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use clap::ValueEnum;
 use manyhands_console::failure::Failure;
-use manyhands_os::command_line::for_user;
+use manyhands_os::internal::for_user;
 use toml::Value;
 
 pub(super) const LETS_ENCRYPT: &str = "https://acme-v02.api.letsencrypt.org/directory";
