@@ -21,11 +21,13 @@ use crate::command::fetch::Fetch;
 use crate::command::graph::Graph;
 use crate::command::host::Host;
 use crate::command::hosts::Hosts;
+use crate::command::image::Image;
 use crate::command::import::Import;
 use crate::command::invite::Invite;
 use crate::command::invites::Invites;
 use crate::command::jobs::Jobs;
 use crate::command::join::Join;
+use crate::command::key::Key;
 use crate::command::ledger::Ledger;
 use crate::command::log::Log;
 use crate::command::project::Project;
@@ -34,6 +36,7 @@ use crate::command::receipt::ShowReceipt;
 use crate::command::recipients::Recipients;
 use crate::command::retry::Retry;
 use crate::command::revoke::Revoke;
+use crate::command::run::Run;
 use crate::command::scientist::Scientist;
 use crate::command::scientists::Scientists;
 use crate::command::site::Site;
@@ -65,6 +68,8 @@ pub(crate) struct Cli {
 pub(crate) enum Command {
     Demo(Demo),
     Submit(Submit),
+    Run(Box<Run>),
+    Image(Image),
     Cc(Cc),
     Python(Python),
     Import(Import),
@@ -86,6 +91,7 @@ pub(crate) enum Command {
     Ledger(Ledger),
     Site(Site),
     Join(Join),
+    Key(Key),
     Doctor(Doctor),
     Download(Download),
     Worker(Box<Worker>),
@@ -115,13 +121,16 @@ const HELP_GROUPS: [(&str, &[&str]); 5] = [
         "Run jobs",
         &[
             "join",
+            "key",
             "doctor",
             "download",
             "cc",
             "python",
             "import",
+            "image",
             "check",
             "submit",
+            "run",
             "jobs",
             "watch",
             "graph",

@@ -7,11 +7,14 @@ use tracing_subscriber::EnvFilter;
 use tracing_subscriber::field::MakeExt as _;
 use tracing_subscriber::fmt::format::debug_fn;
 
+/// Building an image takes long, so that is announced.
+const DEFAULT: &str = "warn,manyhands_image=info";
+
 /// Starts logging at the level in `MANYHANDS_LOG`, such as `info`, or else at `warn`. If
 /// `MANYHANDS_LOG_FORMAT` is `json`, each line is a JSON object.
 pub(crate) fn to_stderr(terminal: Terminal) {
     let filter =
-        EnvFilter::try_from_env("MANYHANDS_LOG").unwrap_or_else(|_| EnvFilter::new("warn"));
+        EnvFilter::try_from_env("MANYHANDS_LOG").unwrap_or_else(|_| EnvFilter::new(DEFAULT));
     // The library would report a failed write to standard error too, and panic when that fails.
     let log = tracing_subscriber::fmt().with_env_filter(filter).log_internal_errors(false);
     if std::env::var("MANYHANDS_LOG_FORMAT").is_ok_and(|format| format == "json") {

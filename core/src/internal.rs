@@ -6,6 +6,7 @@ pub mod access;
 mod constants;
 mod engine;
 mod membership;
+mod native;
 mod replicates;
 mod results;
 mod retention;
@@ -15,6 +16,7 @@ mod worker;
 
 // Types and functions.
 
+pub use self::native::NATIVE_PROFILE;
 pub use self::replicates::Replicate;
 pub use crate::account::quota::Reached as ExceededQuota;
 pub use crate::account::rank::Rank as AdminRole;
@@ -32,12 +34,16 @@ pub use crate::base::steady_clock::SteadyClock;
 pub use crate::base::uptime::Uptime;
 pub use crate::host::Standing as TrustRecord;
 pub use crate::host::membership::{Admission, FirstCode, Membership, PendingChange, UNDO_PERIOD};
+pub use crate::job::native::{
+    CORES_MAX, IMAGE_BYTES_MAX, Isa, NativeApp, NativeOffer, SIGNERS_MAX,
+};
 pub use crate::job::restrictions::{HostChoice, RestrictionError, RestrictionKeys, Restrictions};
 pub use crate::job::withdrawal::Withdrawals;
 pub use crate::store::Voucher as Contributor;
 pub use crate::trust::Reached as AchievedBound;
 pub use crate::trust::job_stats::Test as CheckKind;
 pub use crate::unit::dispute::UnderWay as ActiveDispute;
+pub use crate::worker::cores::CoreTable;
 
 // Variants with fields. An alias works in patterns too.
 

@@ -8,6 +8,7 @@ pub mod file_axis;
 mod header;
 pub mod machine_limit;
 pub mod manifest;
+pub(crate) mod native;
 pub mod order;
 pub mod output_layout;
 pub mod policy;

@@ -6,6 +6,7 @@
 mod dataflow;
 pub mod dispute;
 pub mod eligibility;
+pub(crate) mod mismatch;
 pub mod party;
 pub mod replica;
 pub(crate) mod restoration;
@@ -148,6 +149,12 @@ pub enum FailReason {
         /// The number of different results.
         answers: u16,
     },
+    /// Two hosts got different results for a native unit.
+    #[error("{message}")]
+    Mismatch {
+        /// Names the hosts and the files.
+        message: String,
+    },
 }
 
 impl FailReason {
@@ -160,7 +167,7 @@ impl FailReason {
             Self::NoAgreement { replicas, answers } => format!(
                 "{replicas} replicas gave {answers} different answers and no quorum for any"
             ),
-            Self::Input { message } => message.clone(),
+            Self::Input { message } | Self::Mismatch { message } => message.clone(),
             Self::TooManyTries { .. } => self.to_string(),
         }
     }

@@ -6,6 +6,7 @@
 pub mod availability;
 pub mod checkpoint;
 mod compat;
+pub(crate) mod cores;
 pub mod energy;
 pub mod fetch;
 pub mod governor;

@@ -13,6 +13,7 @@ mod job;
 mod ledger;
 mod list_limits;
 mod manifest;
+mod native;
 mod peer;
 mod scientist;
 mod slot_note;

@@ -38,6 +38,7 @@ mod tasks;
 mod throttle;
 
 pub use self::event_loop::Stop;
+pub(crate) use self::job::NativeAllowance;
 pub(crate) use self::machine::{Machine, MachineParts};
 pub(crate) use self::project::ProjectParts;
 pub(crate) use self::state::Agent;

@@ -3,6 +3,7 @@
 mod bounds;
 mod error;
 pub(crate) mod form;
+pub(crate) mod native;
 mod policy;
 mod project;
 mod quantity;

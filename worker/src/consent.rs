@@ -24,6 +24,8 @@ use crate::internal::CorruptConsentFile;
 
 /// The file's name in the data folder.
 const FILE: &str = "consent.jsonl";
+/// The same for consent to native jobs, which has its own text.
+pub(crate) const NATIVE_FILE: &str = "native-consent.jsonl";
 
 /// A record that consent to a project was given or withdrawn.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -113,6 +115,7 @@ pub enum ConsentError {
 #[derive(Clone, Debug)]
 pub struct Consents {
     root: PathBuf,
+    file: &'static str,
     records: Vec<Record>,
 }
 
@@ -128,7 +131,11 @@ impl Consents {
     /// # Errors
     /// [`ConsentError::Io`], or [`ConsentError::Spoilt`] for an invalid line.
     pub fn read(root: &Path) -> Result<Self, ConsentError> {
-        let path = root.join(FILE);
+        Self::read_file(root, FILE)
+    }
+
+    pub(crate) fn read_file(root: &Path, file: &'static str) -> Result<Self, ConsentError> {
+        let path = root.join(file);
         let text = match fs::read_to_string(&path) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
@@ -136,13 +143,13 @@ impl Consents {
         };
         let records =
             parse(&text).map_err(|(line, reason)| CorruptConsentFile { path, line, reason })?;
-        Ok(Self { root: root.to_owned(), records })
+        Ok(Self { root: root.to_owned(), file, records })
     }
 
     /// The path of the consent file.
     #[must_use]
     pub fn path(&self) -> PathBuf {
-        self.root.join(FILE)
+        self.root.join(self.file)
     }
 
     /// The records, oldest first.

@@ -5,11 +5,14 @@
 //! key            the host's identity
 //! copied-key     the key of the machine from which this folder was copied
 //! consent.jsonl  the append-only consent records
+//! native-consent.jsonl
+//!                the same for native jobs
 //! spool.db       leases, unacknowledged reports, newest checkpoints
 //! coordinators   the project's signed list of coordinator addresses
 //! blobs/         downloaded and computed blobs, by digest
 //! modules/       compiled programs and their memory images; written only by this machine
 //! slots/         one folder per slot; emptied at startup
+//! native-jobs/   unpacked images, and the scratch folders of native units
 //! peers          the address book of peers
 //! control        the control socket (Windows uses a named pipe instead)
 //! diary, budget, wish, availability, credit, ahead, joined-address
@@ -119,6 +122,20 @@ impl DataFolder {
 
     pub(crate) fn slots(&self) -> PathBuf {
         self.root.join("slots")
+    }
+
+    /// The folder of the runner of native units.
+    pub(crate) fn native_runner(&self) -> PathBuf {
+        self.root.join("native-jobs/runner")
+    }
+
+    /// The folder that has a folder of unpacked images for each project.
+    pub(crate) fn images(&self) -> PathBuf {
+        self.root.join("native-jobs/images")
+    }
+
+    pub(crate) fn images_of(&self, project: &Invite) -> PathBuf {
+        self.images().join(folder_name(project))
     }
 
     /// The folder of compiled programs.

@@ -6,6 +6,7 @@
 mod cgroup;
 mod finding;
 mod folder;
+pub(crate) mod native;
 mod system;
 
 use std::io;

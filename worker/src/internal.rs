@@ -2,21 +2,68 @@
 //!
 //! It gives the usual terms to released names that cannot be changed.
 
+use std::path::Path;
+
+use manyhands_proto::identity::PublicKey;
 use manyhands_sandbox::GuestEnvironment;
 
-use crate::consent::ConsentMethod;
+use crate::config::{RawConfig, RawProject};
+use crate::consent::{ConsentError, ConsentMethod, Consents, NATIVE_FILE};
 use crate::control::snapshot::{Coordinator, Exchanged, GovernorSummary, OwnerCommand};
 use crate::control::{CoordinatorStatus, GovernorStatus, Status};
 use crate::doctor::{Finding, SlotFacts};
 use crate::isolation::{AllowedPaths, IsolationLayer};
 use crate::peers::PeerView;
-use crate::slots::{RunSpec, SlotCommand};
+use crate::slots::{RunSpec, SlotCommand, SlotProgram};
 
+pub use crate::config::native::{NativeSettings, RawNative};
 pub use crate::consent::ConsentError::Home as ConsentFolderError;
 pub use crate::consent::ConsentError::Spoilt as CorruptConsentFile;
 pub use crate::control::Request::Wish as CommandRequest;
 pub use crate::error::WorkerError::Home as WorkerFolderError;
 pub(crate) use crate::slots::CgroupError::OfThreads as ThreadedCgroup;
+pub use crate::slots::native::{
+    Control as NativeControl, NativeInput, NativeSpec, Runner as NativeRunner, RunnerOptions,
+    Unavailable as NativeUnavailable, failure as native_failure, unpack_image,
+};
+
+impl RawConfig {
+    /// Adds signers of native jobs to the only project.
+    ///
+    /// # Errors
+    /// If there are signers, and several projects or none.
+    pub fn allow_native(&mut self, signers: &[PublicKey]) -> Result<(), &'static str> {
+        if signers.is_empty() {
+            return Ok(());
+        }
+        self.project.extend(self.invite.take().map(RawProject::new));
+        let [project] = &mut self.project[..] else {
+            return Err(
+                "--native needs exactly one project; for several, use [project.native] in \
+                        the settings file",
+            );
+        };
+        let listed = &mut project.native.get_or_insert_default().signers;
+        let new: Vec<_> = signers.iter().filter(|key| !listed.contains(key)).collect();
+        listed.extend(new);
+        Ok(())
+    }
+}
+
+impl Consents {
+    /// Reads the records of consent to native jobs, which are separate from those to projects.
+    ///
+    /// # Errors
+    /// As [`Consents::read`].
+    pub fn read_native(root: &Path) -> Result<Self, ConsentError> {
+        Self::read_file(root, NATIVE_FILE)
+    }
+}
+
+/// Tests whether this machine can isolate native programs.
+pub async fn examine_native(program: SlotProgram, has_opted_in: bool) -> Finding {
+    crate::doctor::native::check(program, has_opted_in).await
+}
 
 impl ConsentMethod {
     /// Interactively, after seeing the text.

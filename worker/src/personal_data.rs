@@ -5,6 +5,7 @@ mod remote;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use manyhands_image::remove_tree;
 use manyhands_os::{advice, disk};
 use manyhands_proto::identity::Identity;
 
@@ -17,10 +18,11 @@ use crate::error::WorkerError;
 use crate::spool::Spool;
 
 /// Every entry that a worker creates in its data folder, including temporary and SQLite files.
-const NAMES: [&str; 37] = [
+const NAMES: [&str; 39] = [
     "key",
     "copied-key",
     "consent.jsonl",
+    "native-consent.jsonl",
     "spool.db",
     "spool.db-wal",
     "spool.db-shm",
@@ -29,6 +31,7 @@ const NAMES: [&str; 37] = [
     "blobs",
     "modules",
     "slots",
+    "native-jobs",
     "control",
     "diary",
     "diary.new",
@@ -219,6 +222,7 @@ pub(crate) fn remove_worker_files(path: &Path, name: &str) -> io::Result<()> {
     }
     let is_worker_entry = |entry: &str| match name {
         "projects" => is_project_folder(entry),
+        "native-jobs" => ["runner", "images"].contains(&entry),
         "slots" => entry.parse::<u16>().is_ok(),
         "blobs" => ["whole", "partial", "pieces", "outboard", "new"].contains(&entry),
         "modules" => entry.starts_with(".tmp") || entry.get(..32).is_some_and(is_hex),
@@ -226,7 +230,7 @@ pub(crate) fn remove_worker_files(path: &Path, name: &str) -> io::Result<()> {
     };
     for entry in disk::entries(path)? {
         if entry.file_name().and_then(|name| name.to_str()).is_some_and(is_worker_entry) {
-            disk::remove(&entry)?;
+            if name == "native-jobs" { remove_tree(&entry) } else { disk::remove(&entry) }?;
         }
     }
     if disk::entries(path)?.is_empty() { fs::remove_dir(path) } else { Ok(()) }

@@ -14,7 +14,7 @@ use manyhands_swarm::Pacer;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 
-use crate::agent::ProjectParts;
+use crate::agent::{NativeAllowance, ProjectParts};
 use crate::cache::Cache;
 use crate::config::{Config, ProjectConfig};
 use crate::data_folder::{DataFolder, ProjectFolder, coordinator_name, project_folders};
@@ -147,9 +147,13 @@ impl OpenProject {
         self,
         config: &Config,
         capabilities: &v1::Capabilities,
+        allowance: impl Fn(&ProjectConfig) -> Option<NativeAllowance>,
     ) -> (NetworkTasks, ProjectParts) {
         let Self { folder, project, identity, copied_from, peers, cache, spool, restored } = self;
         let ProjectConfig { invite, share, .. } = &project;
+        let native = allowance(&project);
+        let offer = native.as_ref().map(|native| native.offer.clone().into());
+        let capabilities = v1::Capabilities { native: offer, ..capabilities.clone() };
         let (attached, coordinator) = watch::channel(None);
         let (events, link) = mpsc::channel(LINK_EVENTS_MAX);
         let dialer = Dialer {
@@ -166,7 +170,8 @@ impl OpenProject {
             invite: invite.clone(),
             name: project.name(),
             share: *share,
-            capabilities: capabilities.clone(),
+            capabilities,
+            native,
             identity,
             cache: cache.clone(),
             peers: peers.clone(),

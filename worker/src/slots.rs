@@ -18,6 +18,7 @@ mod connection;
 mod control_channel;
 mod frame;
 mod handshake;
+pub(crate) mod native;
 mod process;
 mod run;
 mod run_folders;

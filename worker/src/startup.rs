@@ -1,5 +1,7 @@
 //! Starts a worker: opens the data folder, sets up slots and projects, and runs the agent.
 
+mod native;
+
 use std::fs;
 use std::path::Path;
 use std::sync::Arc;
@@ -81,7 +83,9 @@ async fn run_agent(
 ) -> Result<(), WorkerError> {
     prepare_folders(data_folder, &config)?;
     // Must outlive the slots.
-    let cgroup = create_cgroup(&config);
+    let mut cgroup = create_cgroup(&config);
+    let runner =
+        native::open_runner(data_folder, &config, slot_program.clone(), cgroup.as_mut()).await;
     let SlotProgram { program, args } = slot_program;
     let priority = config.priority;
     let readable = opened.iter().map(|project| project.folder.blobs()).collect();
@@ -95,11 +99,14 @@ async fn run_agent(
     let snapshots = Arc::new(watch::channel(Arc::from("")).0);
     let handle = AgentHandle::new(sender, Arc::clone(&snapshots));
     let page = Arc::new(Page::new(&config, data_folder.root().to_owned(), handle.clone()));
+    let allowance =
+        |it: &_| runner.as_ref().and_then(|_| native::allowance(data_folder, &config, it));
     let (links, parts): (Vec<_>, Vec<_>) =
-        opened.into_iter().map(|project| project.connect(&config, &capabilities)).unzip();
+        opened.into_iter().map(|it| it.connect(&config, &capabilities, allowance)).unzip();
     let machine = Machine::new(MachineParts {
         config,
         slot_command,
+        runner,
         missing_isolation,
         slots_folder: data_folder.slots(),
         state_files: StateFiles::new(data_folder.root().to_owned()),
@@ -169,6 +176,7 @@ fn capabilities(config: &Config, isa: String) -> v1::Capabilities {
         memory_bytes: config.slot_memory_bytes,
         applies_raised_limits: true,
         supports_confidential: true,
+        native: None,
         profiles: [&manyhands_prepare::PROFILES[..], &[profile::PIPELINE, profile::NATURAL_ORDER]]
             .concat(),
         engine: concat!("manyhands ", env!("CARGO_PKG_VERSION")).to_owned(),

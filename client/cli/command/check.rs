@@ -4,6 +4,8 @@
 mod boinc;
 mod checkpoint;
 mod compare;
+mod container;
+mod containers;
 mod findings;
 mod format;
 mod heap;
@@ -18,6 +20,7 @@ mod scratch;
 mod show;
 mod show_checkpoint;
 mod show_native;
+mod stage_row;
 mod workflow;
 
 use std::collections::BTreeSet;
@@ -43,6 +46,7 @@ use self::native::NativeProgram;
 use self::report::CheckRow;
 use self::sample::{NativeRow, SampleRow};
 use self::save::save_outputs;
+use self::stage_row::StageRow;
 use self::workflow::{LocalWorkflow, blocking};
 use super::submit::{self, Loaded};
 use crate::context::Context;
@@ -63,7 +67,8 @@ const INTERRUPTED: i32 = 130;
 /// The program runs in the same sandbox as on a volunteer's machine, and nothing is uploaded. If it
 /// supports checkpoints, the second run is interrupted and resumed. With --native, sample units
 /// also run with your native build, in a scratch folder with copies of their inputs, and must give
-/// the same results. For a workflow, one unit of each stage runs, for up to two generations.
+/// the same results. For a workflow, one unit of each stage runs, for up to two generations. A job
+/// with `command` runs in its image, as on a host.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands check examples/mersenne/job.toml --unit 12")]
 pub(crate) struct Check {
@@ -113,12 +118,14 @@ pub(crate) struct Check {
 }
 
 /// A stage to check.
-struct Target {
+struct Target<'a> {
     job: Arc<JobFile>,
     /// The original module, if the job runs a resumable version of it.
     original: Option<Bytes>,
     /// Where to save its outputs.
     folder: Option<PathBuf>,
+    /// The entries of `outputs` that a unit need not write.
+    optional: &'a [String],
 }
 
 impl Check {
@@ -147,21 +154,16 @@ impl Check {
                 continue;
             };
             let (original, folder) = (originals[stage].clone(), self.keep.as_ref().map(subfolder));
-            let target = Target { job: Arc::clone(&job), original, folder };
+            let target = Target { job, original, folder, optional: &options.optional[stage] };
             if !self.json && !rows.is_empty() {
                 terminal.line("")?;
             }
-            let future = async {
-                let mut row = self.check(target, &mut local, native.as_ref(), terminal).await?;
-                row.not_written.retain(|entry| !options.optional[stage].contains(entry));
-                self.add_speed(&mut row, &job, &mut local).await.map(|()| row)
-            };
-            let row =
-                if native.is_some() { run_until_signal(future).await? } else { future.await? };
+            let future = Box::pin(self.check_stage(target, &mut local, native.as_ref(), terminal));
+            let row = if native.is_some() { run_until_signal(future).await } else { future.await }?;
             if !self.json {
-                show::show(terminal, &row)?;
+                row.show(terminal)?;
             }
-            let inconclusive = row.message.as_ref().filter(|_| local.is_partial);
+            let inconclusive = row.message().filter(|_| local.is_partial);
             if let Some(message) = inconclusive {
                 terminal.note(&format!(
                     "warning: could not check stage `{}`, perhaps because it got only some of its \
@@ -171,7 +173,7 @@ impl Check {
                 ));
             }
             let is_last = inconclusive.is_some();
-            verdict = if is_last { row.findings.verdict() } else { report::verdict(&row) };
+            verdict = row.verdict(is_last);
             rows.push(row);
             if is_last || verdict.is_err() {
                 break;
@@ -183,6 +185,31 @@ impl Check {
             _ => {}
         }
         verdict
+    }
+
+    async fn check_stage(
+        &self,
+        target: Target<'_>,
+        local: &mut LocalWorkflow,
+        native: Option<&NativeProgram>,
+        terminal: Terminal,
+    ) -> Result<StageRow, Failure> {
+        let (job, optional) = (Arc::clone(&target.job), target.optional);
+        if !job.manifest.draft().app.kind.is_native() {
+            let mut row = self.check(target, local, native, terminal).await?;
+            row.not_written.retain(|entry| !optional.contains(entry));
+            self.add_speed(&mut row, &job, local).await?;
+            return Ok(StageRow::Module(Box::new(row)));
+        }
+        if native.is_some() || self.hot_spots {
+            return Err(Failure::bad_input(
+                "`--native` and `--hot-spots` need a job with `module`",
+            ));
+        }
+        let index = self.units(&job.manifest)?[0];
+        let mut row = container::check(local, (&job, index), target.folder, terminal).await?;
+        row.not_written.retain(|entry| !optional.contains(entry));
+        Ok(StageRow::Container(Box::new(row)))
     }
 
     /// Runs what a stage's unit needs. Returns the stage's job, or `None` if the unit is skipped.
@@ -277,12 +304,12 @@ impl Check {
     /// Runs the first unit twice and any others once, each followed by its native run.
     async fn check(
         &self,
-        target: Target,
+        target: Target<'_>,
         local: &mut LocalWorkflow,
         native: Option<&NativeProgram>,
         terminal: Terminal,
     ) -> Result<CheckRow, Failure> {
-        let Target { ref job, original, folder } = target;
+        let Target { ref job, original, folder, .. } = target;
         let units = self.units(&job.manifest)?;
         let (first, mut unit) = (units[0], local.load(job, units[0]).await?);
         let compiled = local.compiled(job).await?;

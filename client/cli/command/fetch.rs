@@ -37,13 +37,13 @@ const UNWRITTEN_SHOWN: usize = 10;
 pub(crate) struct Fetch {
     /// The job's number
     #[arg(value_parser = parse_value::<u64>)]
-    job: u64,
+    pub(super) job: u64,
     /// The destination folder [default: job-ID]
     #[arg(long, value_name = "DIR")]
-    to: Option<PathBuf>,
+    pub(super) to: Option<PathBuf>,
     /// Also download a workflow's temporary outputs, unless they have been discarded
     #[arg(long)]
-    temporary: bool,
+    pub(super) temporary: bool,
 }
 
 impl Fetch {

@@ -30,6 +30,9 @@ pub(super) fn span(raw: &RawJob, error: &ManifestError) -> Option<Range<usize>> 
         ManifestError::Stage(StageError::NoSuchInput(pattern)) => {
             raw.args.iter().find(|arg| arg.get_ref().contains(pattern)).map(Spanned::span)
         }
+        ManifestError::Stage(StageError::Unsupported(_)) if raw.command.is_some() => {
+            raw.command.as_ref().map(Spanned::span)
+        }
         ManifestError::Stage(_) => field_span(raw, "input"),
         ManifestError::Policy(error) => policy_span(raw, error.field),
         ManifestError::OutOfBounds { field, .. } => field_span(raw, field),
@@ -54,6 +57,8 @@ fn field_span(raw: &RawJob, field: &str) -> Option<Range<usize>> {
         "description" => raw.description.as_ref().map(Spanned::span),
         "app" if rest == ".module_bytes" => Some(raw.module.span()),
         "app" => raw.memory.as_ref().map(Spanned::span),
+        "cores" => raw.cores.as_ref().map(Spanned::span),
+        "args" if raw.command.is_some() => raw.command.as_ref().map(Spanned::span),
         "args" => raw.args.get(index.parse().unwrap_or(0_usize)).map(Spanned::span),
         "env" => raw.env.get(rest.trim_start_matches('.')).map(Spanned::span),
         _ if field == "private inputs" => raw.input.first().map(Spanned::span),

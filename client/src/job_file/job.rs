@@ -20,7 +20,7 @@ pub struct JobFile {
     pub encoded: Bytes,
     /// The digest of `encoded`, which identifies the job.
     pub digest: Digest,
-    /// The program.
+    /// The program; empty for a native job.
     pub module: Module,
     /// The job's distinct blobs: the module, the inputs and the manifest.
     pub blobs: Vec<LocalBlob>,

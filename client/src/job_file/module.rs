@@ -35,6 +35,26 @@ pub struct Module {
 }
 
 impl Module {
+    /// The empty module of a native job, whose program is its image.
+    pub(super) fn none() -> Self {
+        let report = Report {
+            kind: Kind::Command,
+            warms: false,
+            profile_min: 0,
+            given_bytes: 0,
+            functions: 0,
+            imports: Vec::new(),
+            memory_bytes_min: 0,
+            memory_bytes_max: None,
+            mutable_globals: 0,
+            nan_points: 0,
+            loops: 0,
+            loops_settled: 0,
+            prepared_bytes: 0,
+        };
+        Self { bytes: Bytes::new(), report }
+    }
+
     /// Whether the program is linked with our BOINC library.
     #[doc(hidden)]
     #[must_use]

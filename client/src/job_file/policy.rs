@@ -5,17 +5,21 @@ use manyhands_core::job::policy::Policy;
 use manyhands_core::trust::Confidence;
 use toml::Spanned;
 
-use super::confidence;
 use super::error::{JobFileError, Problem};
 use super::raw::RawJob;
 use super::source::SourceText;
+use super::{confidence, restrictions};
 use crate::quantity::{self, QuantityError, Size};
 
 /// Builds the policy. Manifest validation checks its bounds later.
 pub(super) fn policy(source: &SourceText, raw: &RawJob) -> Result<Policy, JobFileError> {
     let defaults = Policy::default();
     let (quorum, limits) = (&raw.quorum, &raw.limits);
-    let size = quorum.size.as_ref().map_or(defaults.quorum, |size| *size.get_ref());
+    // Native jobs run in labs, where a group's hosts are trusted.
+    let is_trusted =
+        raw.command.is_some() && restrictions::keys(source, raw)?.resolve().group.is_some();
+    let size_default = if is_trusted { 1 } else { defaults.quorum };
+    let size = quorum.size.as_ref().map_or(size_default, |size| *size.get_ref());
     let replicas_default = defaults.replicas_max.max(size.saturating_mul(2));
     let deadline = span(source, "limits.deadline", limits.deadline.as_ref(), defaults.deadline_ms)?;
     // The default lease must not outlast a shorter deadline.

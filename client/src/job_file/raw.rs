@@ -17,6 +17,13 @@ pub(super) struct RawJob {
     /// The path of the WebAssembly module, relative to the job file.
     #[serde(default = "missing_module")]
     pub(super) module: Spanned<String>,
+    /// A Linux command to run instead of a module: a list of arguments, or a shell script.
+    pub(super) command: Option<Spanned<Command>>,
+    /// The command's software: a conda environment or lock file, a root folder, or a tar archive.
+    /// Default: only bash and the usual tools.
+    pub(super) image: Option<Spanned<String>>,
+    /// The number of cores of each unit of a command. Default: 1.
+    pub(super) cores: Option<Spanned<u16>>,
     /// Default: detected from the module's exports.
     pub(super) kind: Option<Spanned<Kind>>,
     /// Whether to make the program resumable, so that an interrupted unit continues from a
@@ -45,7 +52,7 @@ pub(super) struct RawJob {
     pub(super) seed: Option<u64>,
     /// Whether stages with the same `seed` share their random numbers.
     pub(super) streams: Option<Spanned<Streams>>,
-    /// The memory limit, such as `"64 MiB"`. Default: 256 MiB.
+    /// The memory limit, such as `"64 MiB"`. Default: 256 MiB, or 1 GiB for each core of a command.
     pub(super) memory: Option<Spanned<String>>,
     /// 0 to 255; higher runs first. It applies only among the jobs of one scientist. Default: 0.
     pub(super) priority: Option<Spanned<u8>>,
@@ -87,6 +94,14 @@ pub(super) struct RawJob {
 /// A missing `module` is marked by an empty span, since a stage may inherit the key.
 fn missing_module() -> Spanned<String> {
     Spanned::new(0..0, String::new())
+}
+
+/// The value of `command`.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(untagged, expecting = "`command` must be a string, or a list of strings")]
+pub(super) enum Command {
+    Script(String),
+    Arguments(Vec<String>),
 }
 
 /// The `[public]` table.

@@ -19,7 +19,7 @@ use super::resolve::resolve_job;
 use super::source::SourceText;
 use super::text::{parse, read_text};
 use super::workflow_error::WorkflowError;
-use super::{FileCache, JobFileError, Problem, fan_out, order, outputs, streams};
+use super::{FileCache, JobFileError, Problem, fan_out, native, order, outputs, streams};
 
 /// A parsed job file whose referenced files have not been read yet.
 #[derive(Debug)]
@@ -68,7 +68,8 @@ impl WorkflowFile {
         let edition = stages::edition(&source, &raw)?;
         let mut stages = stages::split(&source, raw)?;
         for (name, stage) in &mut stages {
-            if stage.module.span().is_empty() {
+            native::check_keys(&source, scope, stage)?;
+            if stage.module.span().is_empty() && stage.command.is_none() {
                 let problem = Problem::Toml("missing field `module`".to_owned());
                 return Err(source.error(stage.name.span(), problem));
             }
@@ -130,7 +131,8 @@ impl WorkflowFile {
             let warnings = [
                 order::warning(&job.manifest, edition, is_gathered),
                 streams::shared_warning(raw, &job.manifest, &upstream),
-                streams::replicate_warning(&job.manifest, &job.module),
+                streams::replicate_warning(&job.manifest, &job.module)
+                    .filter(|_| raw.command.is_none()),
             ];
             job.add_warnings(warnings.into_iter().flatten());
             let temporary = raw.temporary.iter().map(|it| output_pattern(it.get_ref())).collect();

@@ -126,6 +126,7 @@ impl Submit {
             held_at: None,
             suits_browsers: manifest.allows_browsers()
                 && !restrictions.is_confidential
+                && !draft.app.kind.is_native()
                 && suits_browsers(manifest),
             restrictions,
             withdrawals: Default::default(),

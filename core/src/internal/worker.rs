@@ -6,7 +6,28 @@ use crate::base::time::Span;
 use crate::host::availability::AvailabilityForecast;
 use crate::swarm::Fault;
 use crate::worker::governor::tally::Exchanged;
-use crate::worker::protocol::{Conditions, JobDescription, Want, Welcome};
+use crate::worker::protocol::{
+    Conditions, JobDescription, Lease, Protocol, Resources, Run, Want, Welcome,
+};
+
+impl<R: Resources> Lease<R> {
+    /// The number of slots that it needs; 1 until its job is loaded.
+    pub fn cores(&self) -> u32 {
+        self.job.as_ref().map_or(1, |job| R::manifest(job).draft().app.kind.cores().into())
+    }
+}
+
+impl<R: Resources> Protocol<R> {
+    /// The lease that [`start_admitted`](Self::start_admitted) would start.
+    pub fn next_admitted(&self, admits: impl Fn(u32) -> bool) -> Option<&Lease<R>> {
+        self.leases().next_admitted(admits)
+    }
+
+    /// Starts the first ready lease whose number of cores `admits` accepts.
+    pub fn start_admitted(&mut self, admits: impl Fn(u32) -> bool) -> Option<Run<R>> {
+        self.start_first_admitted(admits)
+    }
+}
 
 impl Conditions {
     pub(crate) fn availability(&self) -> AvailabilityForecast {

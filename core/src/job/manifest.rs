@@ -88,6 +88,7 @@ impl Manifest {
         check::sources(&draft)?;
         check::privacy(&draft)?;
         check::profile(&draft)?;
+        check::native(&draft)?;
         draft.policy.check()?;
         Ok(Self {
             draft,
@@ -146,6 +147,7 @@ impl Manifest {
     /// If its profile has neither, or the plan's axes are invalid.
     pub fn with_role(self, role: Role) -> Result<Self, ManifestError> {
         if role != Role::Plain {
+            check::is_not_native(&self.draft)?;
             check::has_profile(&self.draft, profile::PIPELINE, "an axis from another stage")?;
         }
         if let Role::Deferred(plan) = &role {
@@ -264,6 +266,9 @@ impl Manifest {
     #[must_use]
     pub fn requirement(&self) -> Requirement {
         let AppVersion { kind, memory_bytes_max, profile, module_bytes, .. } = self.draft.app;
+        if kind.is_native() {
+            return Requirement { kind, memory_bytes_max, profile };
+        }
         // Jobs of the first profile keep the memory requirement with which they were released.
         let compile_bytes = match profile::has_working_folder(profile) {
             true => module_bytes.saturating_mul(COMPILE_BYTES_PER_BYTE),
@@ -380,7 +385,9 @@ impl Manifest {
         };
         let filled = self.outputs(index);
         let entries = self.draft.outputs.iter().zip(filled.iter());
-        let missing = entries.filter(|(entry, it)| !is_written(it) && !optional.contains(entry));
+        // A native job may list standard output, which is omitted if it is empty.
+        let required = entries.filter(|(entry, _)| *entry != output_pattern::STDOUT);
+        let missing = required.filter(|(entry, it)| !is_written(it) && !optional.contains(entry));
         missing.map(|(entry, filled)| (entry.as_str(), filled.clone())).collect()
     }
 

@@ -1,7 +1,7 @@
 //! Limits that `retry` raised for single units. They are sent with the lease and do not change the
 //! manifest, so the unit's seed and the job's finished results stay valid.
 
-use crate::base::limits::{DEADLINE_MS_MAX, MEMORY_BYTES_MAX};
+use crate::base::limits::DEADLINE_MS_MAX;
 use crate::base::quantity::{exact_size, exact_span};
 use crate::base::time::Span;
 use crate::job::manifest::Draft;
@@ -47,7 +47,7 @@ impl RaisedLimits {
     /// # Errors
     /// The first limit that is out of range.
     pub fn check(self, job: &Draft) -> Result<(), RaiseError> {
-        let memory = [job.app.memory_bytes_max, MEMORY_BYTES_MAX];
+        let memory = [job.app.memory_bytes_max, job.app.kind.memory_bytes_max()];
         within("--memory", self.memory_bytes, memory, exact_size)?;
         within("--cpu", self.cpu_ms, [job.policy.cpu_ms_max, DEADLINE_MS_MAX], exact_span)
     }
@@ -57,10 +57,13 @@ impl RaisedLimits {
     /// # Errors
     /// The first requirement that the host does not meet.
     pub fn fits(self, host: &Capabilities) -> Result<(), Misfit> {
+        // A host's two offers differ only above 4 GiB, which only a native unit can ask for.
+        let native_bytes = host.native.as_ref().map_or(0, |offer| offer.memory_bytes);
+        let offered_bytes = host.memory_bytes.max(native_bytes);
         match self.memory_bytes {
             _ if !self.is_empty() && !host.applies_raised_limits => Err(Misfit::RaisedLimits),
-            Some(needed_bytes) if needed_bytes > host.memory_bytes => {
-                Err(Misfit::Memory { needed_bytes, offered_bytes: host.memory_bytes })
+            Some(needed_bytes) if needed_bytes > offered_bytes => {
+                Err(Misfit::Memory { needed_bytes, offered_bytes })
             }
             Some(_) | None => Ok(()),
         }

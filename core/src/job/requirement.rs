@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::base::size::Size;
+use crate::job::native::{NativeApp, NativeOffer};
 
 /// The `os` value of browser tabs. The coordinator sets it, and rejects it from other workers.
 pub const BROWSER_OS: &str = "browser";
@@ -15,6 +16,8 @@ pub enum Kind {
     Command,
     /// A program made of steps: it can be checkpointed after each and moved to another machine.
     Step,
+    /// A Linux command in an image. It restarts if it is interrupted.
+    Native(NativeApp),
 }
 
 impl fmt::Display for Kind {
@@ -22,6 +25,7 @@ impl fmt::Display for Kind {
         f.write_str(match self {
             Self::Command => "command",
             Self::Step => "step",
+            Self::Native(_) => "native",
         })
     }
 }
@@ -56,6 +60,8 @@ pub struct Capabilities {
     pub applies_raised_limits: bool,
     /// Whether the worker keeps confidential jobs from its peers. Workers up to 0.3 do not.
     pub supports_confidential: bool,
+    /// The native work that its owner allows, if any.
+    pub native: Option<Box<NativeOffer>>,
 }
 
 /// Why a host cannot run a unit.
@@ -97,6 +103,29 @@ pub enum Misfit {
     /// Stands for any other reason in a confidential job, where any member may ask.
     #[error("it is confidential, so only `manyhands why` about the job itself gives the reason")]
     Undisclosed,
+    /// The job is native, and the host runs only WebAssembly.
+    #[error(
+        "it is a native job, and the host has not opted in to those, or lacks the isolation for \
+         them (see `manyhands worker doctor` there)"
+    )]
+    Native,
+    /// The host's owner has not listed the key that signed the native job.
+    #[error("it is a native job, and the host's settings do not list its scientist's key")]
+    Signer,
+    /// The image is for another instruction set.
+    #[error("its image is for another instruction set")]
+    Isa,
+    /// The CPU lacks the level to which the job is pinned.
+    #[error("it is a native job with a quorum, which needs a CPU with AVX2 (x86-64-v3)")]
+    CpuLevel,
+    /// The unit needs more cores than the host provides.
+    #[error("it needs {needed} cores, but the host offers {offered}")]
+    Cores {
+        /// The cores that the unit needs.
+        needed: u16,
+        /// The most that the host provides to one unit.
+        offered: u16,
+    },
 }
 
 impl Capabilities {
@@ -119,6 +148,7 @@ impl Capabilities {
             version,
             applies_raised_limits: false,
             supports_confidential: false,
+            native: None,
         }
     }
 }
@@ -129,6 +159,9 @@ impl Requirement {
     /// # Errors
     /// The first requirement that the host does not meet.
     pub fn fits(&self, host: &Capabilities) -> Result<(), Misfit> {
+        if let Kind::Native(app) = self.kind {
+            return host.native.as_ref().ok_or(Misfit::Native)?.fits(app, self.memory_bytes_max);
+        }
         if !host.profiles.contains(&self.profile) {
             return Err(Misfit::Profile { needed: self.profile });
         }

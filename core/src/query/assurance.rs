@@ -4,6 +4,8 @@ use crate::internal::AchievedBound;
 use crate::job::policy::Policy;
 use crate::trust::Confidence;
 
+const DETERMINISM: &str = "the program produces identical output on every machine";
+
 /// A receipt's claim, and the assumptions under which it holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Assurance {
@@ -28,6 +30,22 @@ impl Assurance {
     #[doc(hidden)]
     pub fn of(policy: &Policy, reached: Option<&AchievedBound>) -> Self {
         Self::new(policy, reached)
+    }
+
+    /// Says what is not checked for a native job.
+    pub(crate) fn for_native(mut self) -> Self {
+        self.claim.push_str(match self.quorum {
+            0 | 1 => "; the program ran natively, and no second host repeated it",
+            _ => "; the program ran natively, and only its declared outputs were compared",
+        });
+        self.assumptions.retain(|assumption| assumption != DETERMINISM);
+        self.assumptions.extend([
+            "the hosts ran the job's image and command, which nothing else verifies".to_owned(),
+            "another run may differ: the program could read the clock, random numbers and the \
+             processor's model"
+                .to_owned(),
+        ]);
+        self
     }
 
     fn from_audits(reached: &AchievedBound) -> Self {
@@ -66,6 +84,6 @@ impl Assurance {
 fn common_assumptions() -> Vec<String> {
     vec![
         "the coordinator recorded reports faithfully and followed its own rules".to_owned(),
-        "the program produces identical output on every machine".to_owned(),
+        DETERMINISM.to_owned(),
     ]
 }

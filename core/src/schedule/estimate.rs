@@ -69,8 +69,12 @@ struct Slowdown {
 impl Estimates {
     /// Records the resources that a host used for a unit.
     pub fn record(&mut self, job: &Job, index: u32, host: HostId, usage: Usage) {
-        let run = Span(usage.cpu_ms).min(job.policy.cpu_ms_max);
-        let (elapsed, work) = (micros(run), Log::new(usage.work));
+        // A native unit holds its slots for its wall time, which also stands in for its work count.
+        let is_native = job.requirement.kind.is_native();
+        let run = Span(if is_native { usage.wall_ms } else { usage.cpu_ms });
+        let run = run.min(job.policy.cpu_ms_max);
+        let elapsed = micros(run);
+        let work = if is_native { elapsed } else { Log::new(usage.work) };
         let slowdown = self.hosts.get(&host).copied().unwrap_or_default();
         let initial = || JobStats {
             lengths: Lengths::new(&job.shape),
@@ -84,7 +88,7 @@ impl Estimates {
         if self.jobs.len() > JOBS_OPEN_MAX {
             self.jobs.pop_first();
         }
-        if run >= MEASURED_MIN {
+        if run >= MEASURED_MIN && !is_native {
             self.update_slowdown(host, slowdown, error);
         }
     }

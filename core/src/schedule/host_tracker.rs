@@ -86,11 +86,27 @@ impl HostTracker {
 
     /// Records a new lease with the estimated run time `run`.
     pub fn add_lease(&mut self, host: &Host, replica: ReplicaId, run: Span, now: Timestamp) {
+        self.add_wide_lease(host, replica, (run, 1), now);
+    }
+
+    /// Records a new lease with its estimated run time and its number of cores.
+    pub(crate) fn add_wide_lease(
+        &mut self,
+        host: &Host,
+        replica: ReplicaId,
+        size: (Span, u16),
+        now: Timestamp,
+    ) {
         let slots = host.capabilities.slots;
         self.update(host.id, now, |member, leases| {
             member.ensure_connected(slots, now);
-            member.add_lease(replica, run, leases);
+            member.add_lease(replica, size, leases);
         });
+    }
+
+    /// The host's slots that are held by leases which a unit with this many cores cannot displace.
+    pub(crate) fn slots_fixed_for(&self, host: HostId, cores: usize) -> usize {
+        self.members.get(&host).map_or(0, |member| member.slots_fixed_for(cores))
     }
 
     /// Records how many of a host's slots its request left empty. Returns whether that number grew.

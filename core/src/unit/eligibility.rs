@@ -112,6 +112,8 @@ impl Host {
         if self.capabilities.is_browser() && !job.admits_browser(is_anonymous) {
             return Err(Misfit::Browser);
         }
+        let offer = self.capabilities.native.as_ref().filter(|_| job.requirement.kind.is_native());
+        offer.map_or(Ok(()), |offer| offer.accepts(&job.submitter))?;
         job.requirement.fits(&self.capabilities)
     }
 }

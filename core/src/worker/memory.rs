@@ -31,6 +31,11 @@ impl MemoryBudget {
         self.total_bytes.min(MEMORY_BYTES_MAX).max(self.share_bytes)
     }
 
+    /// The largest program that can run, if it has no 32-bit address space.
+    pub(crate) fn total_bytes(&self) -> u64 {
+        self.total_bytes.max(self.share_bytes)
+    }
+
     /// Whether these programs may be in memory together.
     #[must_use]
     pub fn admits(&self, programs: impl IntoIterator<Item = u64>) -> bool {

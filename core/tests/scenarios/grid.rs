@@ -409,6 +409,7 @@ pub(crate) fn unmetered_settings() -> Settings {
 pub(crate) fn capabilities() -> Capabilities {
     Capabilities {
         supports_confidential: true,
+        native: None,
         slots: 4,
         memory_bytes: 1 << 30,
         profiles: BTreeSet::from([1]),

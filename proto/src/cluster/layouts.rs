@@ -26,8 +26,8 @@ use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::host::lease::Replay;
 use manyhands_core::host::volunteer::CodeKind;
 use manyhands_core::internal::{
-    AccountAction, AccountError, BlobAccess, ChangeAccount, HostChoice, ReaderChange,
-    RestrictionError, RestrictionKeys, SetGroup, Uptime,
+    AccountAction, AccountError, BlobAccess, ChangeAccount, HostChoice, Isa, NativeApp,
+    NativeOffer, ReaderChange, RestrictionError, RestrictionKeys, SetGroup, Uptime,
 };
 use manyhands_core::job::ReuseCursor;
 use manyhands_core::job::raised_limits::RaisedLimits;
@@ -147,7 +147,9 @@ layouts! {
         ReuseCursor { source, next }
         RaisedLimits { memory_bytes, cpu_ms }
         Capabilities { slots, memory_bytes, profiles, isa, os, version, applies_raised_limits,
-            supports_confidential }
+            supports_confidential, native }
+        NativeApp { cores, isa, is_pinned }
+        NativeOffer { signers, cores, memory_bytes, isa, has_pinned_level }
         CopyResults { job, from, until, pairs }
         DefineWorkflow { by, stages, name }
         Forecast { left, range, waits }
@@ -241,10 +243,12 @@ layouts! {
         Rank { Look, Operate, Own, }
         AddressBlock { V4(a), V6(a), }
         PathError { Length { bytes }, Unsafe { path }, }
-        Kind { Command, Step, }
+        Kind { Command, Step, Native(a), }
+        Isa { X86_64, Aarch64, }
         Misfit {
             Memory { needed_bytes, offered_bytes }, Profile { needed }, RaisedLimits, Browser,
-            Group, Confidential, Undisclosed,
+            Group, Confidential, Undisclosed, Native, Signer, Isa, CpuLevel,
+            Cores { needed, offered },
         }
         Wait {
             Held(a), Reusing(a), Source(a), Paused, NoHost, Misfit(a),

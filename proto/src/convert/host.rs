@@ -13,7 +13,7 @@ use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::query::DataExport;
 
 use super::error::{Fault, WireError};
-use super::field::{bounded, check_count, narrow};
+use super::field::{bounded, check_count, narrow, optional};
 use crate::internal::WireAvailability;
 use crate::v1;
 
@@ -28,6 +28,7 @@ impl From<Capabilities> for v1::Capabilities {
             os: capabilities.os,
             applies_raised_limits: capabilities.applies_raised_limits,
             supports_confidential: capabilities.supports_confidential,
+            native: capabilities.native.map(|offer| (*offer).into()),
         }
     }
 }
@@ -50,6 +51,7 @@ impl TryFrom<v1::Capabilities> for Capabilities {
             version: bounded("engine", NAME_BYTES_MAX, wire.engine)?,
             applies_raised_limits: wire.applies_raised_limits,
             supports_confidential: wire.supports_confidential,
+            native: optional("native", wire.native)?.map(Box::new),
         })
     }
 }

@@ -274,7 +274,8 @@ impl Receipt {
         let requested = if outcome.is_some() { 1 } else { job.policy.quorum };
         let quorum = survey.achieved_quorum(requested);
         let Assurance { claim, mut assumptions, .. } =
-            Assurance::new(&Policy { quorum, ..job.policy }, outcome.as_ref());
+            Assurance::new(&Policy { quorum, ..job.policy }, outcome.as_ref())
+                .for_kind(job.requirement.kind);
         if quorum < requested {
             assumptions.push(LOWERED_QUORUM.to_owned());
         }

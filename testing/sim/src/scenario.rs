@@ -10,6 +10,7 @@ mod work_buffer;
 use manyhands_core::api::settings::{LeaseSizing, Settings};
 use manyhands_core::base::limits::DEADLINE_MS_MAX;
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::{Isa, NativeApp};
 use manyhands_core::job::policy::Policy;
 use manyhands_core::job::requirement::Kind;
 use manyhands_core::trust::Confidence;
@@ -115,6 +116,8 @@ pub struct JobPlan {
     /// Whether submission waits until all earlier jobs have ended.
     #[serde(default)]
     pub after_earlier: bool,
+    /// If set, the job is native, and each unit holds this many slots for its `cost`.
+    pub cores: Option<u16>,
 }
 
 /// The TOML form of a [`Confidence`].
@@ -261,7 +264,13 @@ impl JobPlan {
     /// The kind of the job's program.
     #[must_use]
     pub fn kind(&self) -> Kind {
-        if self.resumable { Kind::Step } else { Kind::Command }
+        match self.cores {
+            Some(cores) => {
+                Kind::Native(NativeApp { cores, isa: Isa::X86_64, is_pinned: self.quorum > 1 })
+            }
+            None if self.resumable => Kind::Step,
+            None => Kind::Command,
+        }
     }
 
     /// The number of values on each parameter axis, starting with the axis that changes slowest.

@@ -12,6 +12,7 @@ use manyhands_core::base::id::{JobId, UnitId};
 use manyhands_core::base::key::{Key, Signature};
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::credit;
+use manyhands_core::internal::NATIVE_PROFILE;
 use manyhands_core::job::manifest::dependency::{AxisMatch, Origin, Selection};
 use manyhands_core::job::manifest::{
     AppVersion, Axis, Dependency, Draft, Manifest, ManifestError, Values, profile,
@@ -242,7 +243,11 @@ pub fn submission(index: usize, plan: &JobPlan) -> Result<Submit, ManifestError>
             module_bytes: 1_000,
             kind: plan.kind(),
             memory_bytes_max: MEMORY_BYTES,
-            profile: if is_dependent { profile::DEPENDENT } else { PROFILE },
+            profile: match plan.cores {
+                Some(_) => NATIVE_PROFILE,
+                None if is_dependent => profile::DEPENDENT,
+                None => PROFILE,
+            },
         },
         args: axes.iter().map(|axis| format!("{{{}}}", axis.name)).collect(),
         env: BTreeMap::new(),

@@ -10,6 +10,7 @@ use crate::job::digest_bytes;
 pub fn capabilities() -> v1::Capabilities {
     v1::Capabilities {
         supports_confidential: true,
+        native: None,
         slots: 2,
         memory_bytes: 1 << 30,
         profiles: vec![1, profile::DEPENDENT],

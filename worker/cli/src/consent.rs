@@ -1,5 +1,6 @@
 //! Obtains and records the volunteer's consent, without which the worker joins no project.
 
+pub(super) mod native;
 pub(super) mod sharing;
 mod text;
 
@@ -72,6 +73,7 @@ pub(super) async fn require(
             last_method = Some(method);
         }
     }
+    native::require(config, yes, context)?;
     Ok(last_method)
 }
 

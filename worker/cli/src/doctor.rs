@@ -8,7 +8,9 @@ use manyhands_console::failure::Failure;
 use manyhands_console::secret::secret_parser;
 use manyhands_console::terminal::{Style, plain};
 use manyhands_proto::invite::Invite;
+use manyhands_worker::config::RawProject;
 use manyhands_worker::doctor::{self, Finding};
+use manyhands_worker::internal::examine_native;
 use serde::Serialize;
 
 use super::settings;
@@ -28,6 +30,9 @@ pub(crate) struct Doctor {
     /// The worker's data folder [default: the folder that `manyhands worker` uses]
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
+    /// Fail if this machine cannot run native jobs, even if its settings allow none
+    #[arg(long)]
+    native: bool,
     /// Print JSON
     #[arg(long)]
     json: bool,
@@ -52,7 +57,15 @@ impl Doctor {
         let slots = settings::slot_program(&self.slot_command)?;
         let invites = self.join.map_or_else(|| raw.invites(), |invite| vec![invite]);
         let priority = raw.priority.unwrap_or_default();
-        let findings = doctor::examine(slots, priority, &data_dir, &invites).await;
+        let mut findings = doctor::examine(slots.clone(), priority, &data_dir, &invites).await;
+        let in_folder =
+            settings::read_folder_settings(&data_dir).ok().filter(|_| self.config.is_none());
+        let allows_native = |project: &RawProject| project.native.is_some();
+        let has_opted_in =
+            self.native || in_folder.unwrap_or(raw).project.iter().any(allows_native);
+        if has_opted_in || cfg!(target_os = "linux") {
+            findings.push(examine_native(slots, has_opted_in).await);
+        }
         let total = findings.len();
         let failed = findings.iter().filter(|finding| !finding.has_passed()).count();
         if self.json {

@@ -30,6 +30,11 @@ pub(crate) struct Install {
     /// The name that others see for this machine
     #[arg(long, value_name = "NAME", conflicts_with = "config")]
     pub(super) nickname: Option<String>,
+    /// Also run native Linux programs that are signed with this scientist's key, which `manyhands
+    /// key` prints for them. They are isolated by the kernel only. Can be repeated
+    #[cfg(unix)]
+    #[arg(long, value_name = "KEY", conflicts_with = "config")]
+    pub(super) native: Vec<manyhands_proto::identity::PublicKey>,
     /// Consent without a prompt. You must be allowed to donate this machine's computing time
     #[arg(long)]
     pub(super) yes: bool,

@@ -9,6 +9,7 @@ use manyhands_console::secret::secret_parser;
 use manyhands_console::signals::Signals;
 use manyhands_core::base::quantity;
 use manyhands_core::base::time::Span;
+use manyhands_proto::identity::PublicKey;
 use manyhands_proto::invite::Invite;
 use manyhands_release::Version;
 use manyhands_worker::config::{Config, Mode, ProjectConfig, RawConfig, RawProject, Slots};
@@ -77,6 +78,10 @@ pub struct Worker {
     /// still apply
     #[arg(long)]
     always: bool,
+    /// Also run native Linux programs that are signed with this scientist's key, which `manyhands
+    /// key` prints for them. They are isolated by the kernel only. Can be repeated
+    #[arg(long, value_name = "KEY")]
+    native: Vec<PublicKey>,
     /// Consent without a prompt. You must be allowed to donate this machine's computing time
     #[arg(long)]
     yes: bool,
@@ -182,6 +187,7 @@ impl Worker {
         if raw.invites().is_empty() {
             raw.project = joined_projects(&data).into_iter().map(RawProject::new).collect();
         }
+        raw.allow_native(&self.native).map_err(Failure::bad_input)?;
         raw.data_dir = Some(data);
         raw.slots = self.slots.or(raw.slots);
         raw.until_idle = self.until_idle.or(raw.until_idle);

@@ -12,6 +12,7 @@ use super::machine::{Machine, SlotMode};
 use super::project::Project;
 use super::state::Agent;
 use super::throttle::DutyCycle;
+use crate::clock;
 
 /// How long a program may take to checkpoint before a non-urgent suspension.
 const CHECKPOINT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -40,12 +41,12 @@ impl Agent {
 
     /// The worker's current activity, for the governor's time accounting.
     pub(super) fn activity(&self) -> WorkerState {
-        let Machine { assignments, modes, governor, draining, .. } = &self.machine;
+        let Machine { assignments, modes, cores, governor, draining, .. } = &self.machine;
         let slots = assignments.iter().zip(modes);
         let running = slots.filter(|(assignment, mode)| assignment.is_some() && mode.is_active());
         let running = u32::try_from(running.count()).unwrap_or(u32::MAX);
         if running > 0 {
-            return WorkerState::Computing(running);
+            return WorkerState::Computing(running.max(cores.busy()));
         }
         let any_project = |predicate: fn(&Project) -> bool| self.projects.iter().any(predicate);
         // Any connected project may send work, so refusals and outages count only if none is.
@@ -62,15 +63,16 @@ impl Agent {
     }
 
     /// Resumes as many busy slots as the governor allows, and suspends the rest.
-    fn apply_decision(&mut self) {
-        let allowed = self.machine.governor.decision.slots as usize;
+    pub(super) fn apply_decision(&mut self) {
+        let allowed = self.machine.governor.decision.slots;
+        self.machine.cores.update(allowed, clock::monotonic());
         let mut running = 0;
         for slot in 0..self.machine.assignments.len() {
             let is_busy = self.machine.assignments[slot].is_some();
             if is_busy {
                 self.machine.last_used[slot] = Instant::now();
             }
-            if is_busy && running < allowed {
+            if self.machine.cores.is_running(&slot) {
                 running += 1;
                 self.machine.resume(slot);
             } else {

@@ -1,11 +1,14 @@
 //! Maps local errors to the failure kinds that the state machine distinguishes.
 
+use std::io::ErrorKind;
+
 use manyhands_core::worker::protocol::{Failure, FailureKind};
 use manyhands_sandbox::{HostError, HostErrorKind};
 
 use super::job::JobError;
 use super::source::FetchError;
 use crate::cache::{CacheError, DownloadError, UploadError};
+use crate::slots::native::StoreError;
 
 pub(super) fn from_cache(error: &CacheError) -> Failure {
     Failure::new(cache_kind(error), error)
@@ -15,6 +18,11 @@ pub(super) fn from_job(error: &JobError) -> Failure {
     let kind = match error {
         JobError::Blob(error) => download_kind(error),
         JobError::Cache(error) => cache_kind(error),
+        JobError::Image(StoreError::Full) => FailureKind::CacheFull,
+        JobError::Image(StoreError::Io(error)) if error.kind() == ErrorKind::StorageFull => {
+            FailureKind::DiskFull
+        }
+        JobError::Image(StoreError::Invalid(_)) => FailureKind::Program,
         JobError::Module(_) | JobError::Profile { .. } | JobError::Kind { .. } => {
             FailureKind::Program
         }

@@ -2,6 +2,7 @@
 //! compromised coordinator cannot run other code under a scientist's key.
 
 mod error;
+mod image;
 mod prepared;
 mod program;
 
@@ -18,9 +19,10 @@ use manyhands_proto::convert::{self, MANIFEST_BYTES_MAX, MANIFEST_SIGNATURE};
 use manyhands_proto::identity::{BadSignature, PublicKey};
 
 pub(super) use self::error::JobError;
+pub(super) use self::image::Image;
+pub(crate) use self::image::NativeAllowance;
 pub(super) use self::prepared::PreparedModules;
-use self::program::Program;
-pub(super) use self::program::Toolchain;
+pub(super) use self::program::{Program, Toolchain};
 use super::source::BlobSource;
 use crate::cache::Pin;
 
@@ -31,9 +33,23 @@ pub(super) struct Job {
     pub(super) digest: Digest,
     pub(super) manifest: Manifest,
     pub(super) is_confidential: bool,
-    pub(super) program: Program,
+    pub(super) code: Code,
     /// The blobs that every unit reads.
     pub(super) common: BTreeMap<Digest, Arc<Pin>>,
+}
+
+/// What a job runs.
+#[derive(Debug)]
+pub(super) enum Code {
+    Module(Program),
+    Image(Image),
+}
+
+impl Job {
+    /// Its WebAssembly program, unless it is native.
+    pub(super) fn program(&self) -> Option<&Program> {
+        if let Code::Module(program) = &self.code { Some(program) } else { None }
+    }
 }
 
 /// Fetches and verifies a job, checks that it fits a slot, and prepares its program.
@@ -50,13 +66,25 @@ pub(super) async fn load(
     }
     let bytes = blobs.obtain(digest, description.manifest_bytes).await?.read().await?;
     let manifest = convert::decode_manifest(&bytes)?;
-    check_fit(&manifest, slot_memory_bytes)?;
+    let version = manifest.draft().app;
+    let native = match version.kind.native() {
+        Some(app) => {
+            let allowance = toolchain.native.clone().ok_or(Misfit::Native)?;
+            allowance.check(description, app, version.memory_bytes_max)?;
+            Some((allowance, app))
+        }
+        None => check_fit(&manifest, slot_memory_bytes).map(|()| None)?,
+    };
     blobs.cache.check_fit(common_artefacts(&manifest))?;
     let sizes: Vec<_> = common_artefacts(&manifest).map(|it| (it.digest, it.bytes)).collect();
     let pins = blobs.obtain_all(sizes.clone()).await?;
     let common: BTreeMap<_, _> = sizes.into_iter().map(|(digest, _)| digest).zip(pins).collect();
-    let program = Program::load(blobs, toolchain, &manifest, &common).await?;
-    Ok(Job { digest, manifest, is_confidential: description.is_confidential, program, common })
+    let is_confidential = description.is_confidential;
+    let code = match native {
+        Some((it, app)) => Code::Image(it.load(blobs, (version, app), is_confidential).await?),
+        None => Code::Module(Program::load(blobs, toolchain, &manifest, &common).await?),
+    };
+    Ok(Job { digest, manifest, is_confidential, code, common })
 }
 
 /// Repeats the coordinator's check of the job's requirements, since the coordinator is untrusted.

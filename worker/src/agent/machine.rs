@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use manyhands_core::base::id::ReplicaId;
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::CoreTable;
 use manyhands_core::schedule::share::{Charge, Shares};
 use rand_core::Rng as _;
 use tokio::sync::{mpsc, watch};
@@ -19,6 +20,7 @@ use crate::config::Config;
 use crate::control::snapshot::LastError;
 use crate::control::{AgentCall, Snapshots, Status};
 use crate::slots::SlotCommand;
+use crate::slots::native::Runner;
 use crate::state_files::StateFiles;
 
 /// A project, by its position in the settings.
@@ -30,6 +32,8 @@ pub(super) struct ProjectIndex(pub(super) usize);
 pub(crate) struct MachineParts {
     pub(crate) config: Config,
     pub(crate) slot_command: SlotCommand,
+    /// Present if a project may run native jobs.
+    pub(crate) runner: Option<Runner>,
     pub(crate) missing_isolation: Vec<String>,
     pub(crate) slots_folder: PathBuf,
     pub(crate) state_files: StateFiles,
@@ -50,6 +54,8 @@ pub(crate) struct Machine {
     pub(super) assignments: Vec<Option<Assignment>>,
     pub(super) modes: Vec<SlotMode>,
     pub(super) last_used: Vec<Instant>,
+    /// Decides which of the assigned slots run, since a unit may need several cores.
+    pub(super) cores: CoreTable<usize>,
     /// How many programs like the latest ones fit into memory, if that limits them.
     pub(super) memory_slots: Option<u32>,
     /// Contains one folder for each slot.
@@ -137,17 +143,24 @@ impl Assignment {
 
 impl Machine {
     pub(crate) fn new(parts: MachineParts) -> Self {
-        let MachineParts { config, slot_command, slots_folder, .. } = parts;
+        let MachineParts { config, slot_command, runner, slots_folder, .. } = parts;
         let slots = config.slots.get() as usize;
         let mut process_id = [0; 16];
         clock::seeded_rng().fill_bytes(&mut process_id);
         Self {
-            pool: SlotPool::start(&slot_command, &slots_folder, slots, config.slot_memory_bytes),
+            pool: SlotPool::start(
+                &slot_command,
+                runner,
+                &slots_folder,
+                slots,
+                config.slot_memory_bytes,
+            ),
             missing_isolation: parts.missing_isolation,
             process_id,
             assignments: vec![None; slots],
             modes: vec![SlotMode::Running; slots],
             last_used: vec![Instant::now(); slots],
+            cores: CoreTable::default(),
             memory_slots: None,
             slots_folder,
             programs_folder: slot_command.compiled_folder,
@@ -181,7 +194,8 @@ impl Machine {
         self.pool.throttle(slot, DutyCycle::STOPPED);
     }
 
-    pub(super) fn assign(&mut self, slot: usize, assignment: Assignment) {
+    pub(super) fn assign(&mut self, slot: usize, assignment: Assignment, cores: u32) {
+        self.cores.start(slot, cores, self.governor.decision.slots, clock::monotonic());
         self.assignments[slot] = Some(assignment);
         self.memory_slots = self.config.memory_budget().concurrency(self.program_sizes());
     }
@@ -195,6 +209,7 @@ impl Machine {
     }
 
     pub(super) fn free(&mut self, slot: usize) {
+        self.cores.retain(|other| *other != slot);
         if let Some(assignment) = self.assignments[slot].take() {
             self.shares.end(&assignment.project, assignment.charge, Span(assignment.cpu_ms));
         }
@@ -243,9 +258,9 @@ impl Machine {
             .position(|slot| slot.is_some_and(|it| it.belongs_to(project, replica)))
     }
 
-    /// Whether the governor allows one more run.
-    pub(super) fn may_start(&self) -> bool {
-        self.busy_slots() < self.governor.decision.slots as usize
+    /// Whether the governor allows one more run with this many cores.
+    pub(super) fn may_start(&self, cores: u32) -> bool {
+        self.cores.admits(cores, self.governor.decision.slots, clock::monotonic())
     }
 
     /// The number of slots that the governor and the memory allow.

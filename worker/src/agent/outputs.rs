@@ -18,6 +18,7 @@ use manyhands_sandbox::{Content, Halted, Outcome, Output, RunReport, guest};
 use super::job::Job;
 use super::stack;
 use crate::cache::{Cache, CacheError, Pin};
+use crate::slots::native;
 
 /// How outputs are stored.
 #[derive(Clone, Copy, Debug)]
@@ -76,6 +77,10 @@ pub(super) async fn report(
                 ReportOutcome::Success { outputs, usage }
             }
         },
+        Outcome::AppError(error) if job.program().is_none() => {
+            let (error, message) = native::failure(&error);
+            ReportOutcome::AppError { error, message: message_tail(&message), usage }
+        }
         Outcome::AppError(error) => {
             let message = error.to_string() + &stack::clause(&error, job, cache).await;
             let (error, message) = (Digest(error.digest()), message_tail(&message));

@@ -4,13 +4,16 @@
 //! also applies to a run that is still starting.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use manyhands_sandbox::{HostError, HostErrorKind, RunReport};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 
 use super::compiler::Compiler;
+use super::run_spec::Spec;
 use super::throttle::{DutyCycle, Throttle};
+use crate::slots::native::{Control, NativeSpec, Runner};
 use crate::slots::{CompileLimits, RunSpec, Slot, SlotCommand, SlotEvent};
 
 /// Capacity of a slot's command queue, which must hold a run followed by a drain and a kill.
@@ -21,7 +24,7 @@ const EVENTS_MAX: usize = 8;
 
 #[derive(Debug)]
 enum PoolCommand {
-    Run(Box<RunSpec>),
+    Run(Spec),
     Checkpoint,
     Drain,
     Kill,
@@ -41,19 +44,26 @@ impl SlotPool {
     /// Spawns the slots' tasks. `memory_bytes` limits the compiler. Processes start on demand.
     pub(super) fn start(
         slot_command: &SlotCommand,
+        runner: Option<Runner>,
         slots_folder: &Path,
         slots: usize,
         memory_bytes: u64,
     ) -> Self {
         let (sender, events) = mpsc::channel(EVENTS_MAX * slots);
-        let mut tasks = JoinSet::new();
+        let (mut tasks, runner) = (JoinSet::new(), runner.map(Arc::new));
         let senders = (0..slots).map(|index| {
             let (command_tx, commands) = mpsc::channel(COMMANDS_MAX);
             let mut slot_command = slot_command.clone();
             slot_command.allowed_paths_mut().writable.push(slot_folder(slots_folder, index));
             let (duty_cycle, receiver) = watch::channel(DutyCycle::FULL);
             let throttle = Throttle::new(receiver, index);
-            let task = SlotTask { index, commands, throttle, events: sender.clone() };
+            let task = SlotTask {
+                index,
+                commands,
+                throttle,
+                events: sender.clone(),
+                runner: runner.clone(),
+            };
             tasks.spawn(task.serve(Slot::new(slot_command)));
             (command_tx, duty_cycle)
         });
@@ -79,8 +89,8 @@ impl SlotPool {
     }
 
     /// Starts a run in a free slot.
-    pub(super) fn run(&self, slot: usize, spec: RunSpec) {
-        self.send_command(slot, PoolCommand::Run(Box::new(spec)));
+    pub(super) fn run(&self, slot: usize, spec: Spec) {
+        self.send_command(slot, PoolCommand::Run(spec));
     }
 
     /// Asks a slot's run to checkpoint. Only step programs react.
@@ -116,6 +126,7 @@ struct SlotTask {
     commands: mpsc::Receiver<PoolCommand>,
     throttle: Throttle,
     events: mpsc::Sender<(usize, SlotEvent)>,
+    runner: Option<Arc<Runner>>,
 }
 
 impl SlotTask {
@@ -124,7 +135,11 @@ impl SlotTask {
         while let Some(command) = self.commands.recv().await {
             match command {
                 PoolCommand::Run(spec) => {
-                    if !self.run(&mut slot, &spec).await {
+                    let has_pool = match spec {
+                        Spec::Sandboxed(spec) => self.run(&mut slot, &spec).await,
+                        Spec::Native(spec) => self.run_native(*spec).await,
+                    };
+                    if !has_pool {
                         return;
                     }
                 }
@@ -134,6 +149,34 @@ impl SlotTask {
                 PoolCommand::Checkpoint | PoolCommand::Drain => {}
             }
         }
+    }
+
+    /// Like [`run`](Self::run), in a container.
+    async fn run_native(&mut self, spec: NativeSpec) -> bool {
+        let Self { index, commands, throttle, events, runner } = self;
+        let Some(runner) = runner else { unreachable!("no native job loads without a runner") };
+        let (control, receiver) = watch::channel(Control::Run);
+        // The run must not wait for the agent, and the next progress replaces a lost one.
+        let run =
+            runner.run(spec, *index, receiver, |event| drop(events.try_send((*index, event))));
+        tokio::pin!(run);
+        throttle.reset();
+        let report = loop {
+            let is_killed = *control.borrow() == Control::Kill;
+            tokio::select! {
+                report = &mut run => break report,
+                is_running = throttle.next_change(), if !is_killed => {
+                    control.send_replace(if is_running { Control::Run } else { Control::Pause });
+                }
+                command = commands.recv() => match command {
+                    Some(PoolCommand::Kill) => _ = control.send_replace(Control::Kill),
+                    Some(PoolCommand::Checkpoint | PoolCommand::Drain) => {}
+                    Some(PoolCommand::Run(_)) => tracing::error!(index, "slot is busy"),
+                    None => return false,
+                },
+            }
+        };
+        events.send((*index, report.map_or(SlotEvent::Killed, SlotEvent::Ended))).await.is_ok()
     }
 
     /// Runs a replica to completion. Returns `false` if the pool was dropped.

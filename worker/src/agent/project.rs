@@ -17,6 +17,7 @@ use tokio::sync::{mpsc, watch};
 
 use super::connection::Connection;
 use super::credit::CreditTracker;
+use super::job::NativeAllowance;
 use super::machine::{Machine, ProjectIndex};
 use super::recovery;
 use super::resources::Native;
@@ -69,6 +70,7 @@ pub(crate) struct ProjectParts {
     pub(crate) name: String,
     pub(crate) share: u32,
     pub(crate) capabilities: v1::Capabilities,
+    pub(crate) native: Option<NativeAllowance>,
     pub(crate) identity: Identity,
     pub(crate) cache: Cache,
     pub(crate) peers: Peers,
@@ -96,7 +98,7 @@ impl Project {
         config: &Config,
     ) -> Result<Self, WorkerError> {
         let ProjectParts { invite, name, share, capabilities, identity, cache, peers, .. } = parts;
-        let ProjectParts { spool, restored, state_files, link, .. } = parts;
+        let ProjectParts { native, spool, restored, state_files, link, .. } = parts;
         let was_enrolled = restored.enrolment.is_some();
         let recovered = recovery::recover(restored, &cache, &identity).await?;
         let config = protocol::Config {
@@ -112,7 +114,7 @@ impl Project {
             share,
             protocol: Protocol::new(&config, recovered, clock::monotonic()),
             connection: Connection::new(),
-            tasks: TaskRunner::new(cache.clone(), identity.clone()),
+            tasks: TaskRunner::new(cache.clone(), identity.clone(), native),
             cache,
             peers,
             durable: spool.durable(),
@@ -215,15 +217,13 @@ impl Project {
         self.protocol.leases().open() > 0 || is_delivering
     }
 
-    /// Whether a lease can start. None does while undelivered outputs exceed the cache's limit.
-    pub(super) fn can_start(&self) -> bool {
-        let leases = self.protocol.leases();
-        leases.ready() > 0 && !(leases.ended() > 0 && self.cache.is_over_limit())
-    }
-
-    /// The memory limit of the lease that will run next.
-    pub(super) fn next_memory_bytes(&self) -> Option<u64> {
-        let next = self.protocol.leases().next_ready()?;
+    /// The memory limit of the lease that would start next, if the machine has cores for one. None
+    /// starts while undelivered outputs exceed the cache's limit.
+    pub(super) fn next_memory_bytes(&self, machine: &Machine) -> Option<u64> {
+        let next = self.protocol.next_admitted(|cores| machine.may_start(cores))?;
+        if self.protocol.leases().ended() > 0 && self.cache.is_over_limit() {
+            return None;
+        }
         let draft = next.job.as_ref()?.manifest.draft();
         Some(run_spec::limits(draft, next.grant.lease.raised_limits()).memory_bytes)
     }

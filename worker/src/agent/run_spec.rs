@@ -11,10 +11,12 @@ use manyhands_core::job::requirement::Kind;
 use manyhands_core::worker::protocol::{Grant, Run};
 use manyhands_sandbox::{Halt, Limits, guest};
 
-use super::resources::{Content, Native};
+use super::job::{Code, Image};
+use super::resources::{Content, Inputs, Native};
 use super::source::FetchError;
 use crate::clock;
 use crate::config::Config;
+use crate::slots::native::{NativeInput, NativeSpec};
 use crate::slots::{InputFile, RunSpec};
 
 /// Why a lease cannot run.
@@ -41,17 +43,29 @@ pub(super) enum RunSpecError {
     Replay,
 }
 
+/// How a slot runs a lease.
+#[derive(Debug)]
+pub(super) enum Spec {
+    Sandboxed(Box<RunSpec>),
+    Native(Box<NativeSpec>),
+}
+
 /// The slot writes its checkpoints and large outputs to `folder`.
 pub(super) fn build(
     run: &Run<Native>,
     folder: &Path,
     config: &Config,
-) -> Result<RunSpec, RunSpecError> {
+) -> Result<Spec, RunSpecError> {
     let Run { grant: Grant { lease, keys, .. }, job, inputs } = run;
     let draft = job.manifest.draft();
     let index = lease.replica.unit.index;
     let raised = lease.raised_limits();
-    if raised.check(draft).is_err() || raised.memory_bytes > Some(config.slot_memory_bytes) {
+    let budget = config.memory_budget();
+    let (offered_bytes, allowed_bytes) = match job.code {
+        Code::Module(_) => (config.slot_memory_bytes, budget.program_bytes_max()),
+        Code::Image(_) => (config.native_memory_bytes, budget.native_bytes_max()),
+    };
+    if raised.check(draft).is_err() || raised.memory_bytes > Some(offered_bytes) {
         return Err(RunSpecError::RaisedLimits);
     }
     if lease.replay.is_some() && draft.app.kind != Kind::Step {
@@ -60,7 +74,56 @@ pub(super) fn build(
     let paths: Vec<&str> =
         inputs.dependent.iter().filter_map(|(path, _)| path.as_deref()).collect();
     let unit = job.manifest.unit_reading(index, &paths).ok_or(FetchError::NoSuchUnit(index))?;
-    let mut keys = Keys::new(&unit, keys)?;
+    let mut files = input_files(&unit, inputs, keys)?;
+    let inline_inputs = add_dependent(&inputs.dependent, &mut files);
+    let limits = limits(draft, raised);
+    if limits.memory_bytes > allowed_bytes {
+        return Err(RunSpecError::Memory);
+    }
+    let seed = job.manifest.unit_seed(&job.digest, index);
+    let program = match &job.code {
+        Code::Module(program) => program,
+        Code::Image(Image { app, unpacked, scratch_bytes }) => {
+            let limits = Limits { scratch_bytes: *scratch_bytes, ..limits };
+            let mut spec = NativeSpec::new((draft, *app), unit, &seed, limits);
+            spec.root.clone_from(&unpacked.root);
+            spec.inputs.extend(files.into_iter().map(NativeInput::from));
+            let in_memory = |(path, content)| NativeInput::in_memory(path, content);
+            spec.inputs.extend(inline_inputs.into_iter().map(in_memory));
+            return Ok(Spec::Native(Box::new(spec)));
+        }
+    };
+    Ok(Spec::Sandboxed(Box::new(RunSpec {
+        module_path: program.module.path(),
+        module_digest: program.module.digest().0,
+        args: guest::args(&unit),
+        stdin: Bytes::new(),
+        inputs: files,
+        inline_inputs,
+        seed,
+        limits,
+        furniture: guest::environment(draft, &unit),
+        resume: inputs.resume.as_ref().map(|pin| pin.path()),
+        checkpoint_folder: (draft.app.kind == Kind::Step).then(|| folder.to_owned()),
+        checkpoint_interval: clock::duration(config.checkpoint_interval),
+        output_folder: folder.to_owned(),
+        wants_state_hash: false,
+        halt: lease.replay.map(|Replay { until_step: step, keep_state }| Halt {
+            step,
+            folder: keep_state.then(|| folder.to_owned()),
+        }),
+        compile: None,
+        image: program.image.clone(),
+    })))
+}
+
+/// The inputs that the manifest names, with the standard input last.
+fn input_files(
+    unit: &UnitSpec,
+    inputs: &Inputs,
+    keys: &[InputKey],
+) -> Result<Vec<InputFile>, RunSpecError> {
+    let mut keys = Keys::new(unit, keys)?;
     let files = inputs.files.iter().zip(&unit.inputs).enumerate();
     let files = files.map(|(number, ((path, pin), (_, artefact)))| InputFile {
         guest_path: path.clone(),
@@ -77,33 +140,7 @@ pub(super) fn build(
         key: keys.next_for(artefact),
         is_common: false,
     }));
-    let inline_inputs = add_dependent(&inputs.dependent, &mut files);
-    let limits = limits(draft, raised);
-    if limits.memory_bytes > config.memory_budget().program_bytes_max() {
-        return Err(RunSpecError::Memory);
-    }
-    Ok(RunSpec {
-        module_path: job.program.module.path(),
-        module_digest: job.program.module.digest().0,
-        args: guest::args(&unit),
-        stdin: Bytes::new(),
-        inputs: files,
-        inline_inputs,
-        seed: job.manifest.unit_seed(&job.digest, index),
-        limits,
-        furniture: guest::environment(draft, &unit),
-        resume: inputs.resume.as_ref().map(|pin| pin.path()),
-        checkpoint_folder: (draft.app.kind == Kind::Step).then(|| folder.to_owned()),
-        checkpoint_interval: clock::duration(config.checkpoint_interval),
-        output_folder: folder.to_owned(),
-        wants_state_hash: false,
-        halt: lease.replay.map(|Replay { until_step: step, keep_state }| Halt {
-            step,
-            folder: keep_state.then(|| folder.to_owned()),
-        }),
-        compile: None,
-        image: job.program.image.clone(),
-    })
+    Ok(files)
 }
 
 /// The job's limits, except for those that a retry raised.

@@ -24,21 +24,30 @@ impl Agent {
     /// Starts a ready replica in each free slot. One that waits for memory is not overtaken, so
     /// that small programs cannot starve it.
     pub(super) fn fill_slots(&mut self) {
-        let Self { machine, projects, .. } = self;
-        if machine.draining.is_some() {
+        if self.machine.draining.is_some() {
             return;
         }
-        let indices = |projects: &[Project], matches: fn(&Project) -> bool| {
+        // Displaced runs get the free cores first, and a new run may displace others.
+        self.apply_displacement();
+        let Self { machine, projects, .. } = self;
+        let indices = |projects: &[Project], matches: &dyn Fn(&Project) -> bool| {
             projects.iter().filter(|it| matches(it)).map(|it| it.index).collect::<BTreeSet<_>>()
         };
         // Tell the fair-share scheduler which projects have work.
-        machine.shares.set_active(&indices(projects, Project::has_work));
-        while machine.may_start()
-            && let Some(slot) = machine.assignments.iter().position(Option::is_none)
-            && let Some(index) = machine.shares.next(indices(projects, Project::can_start))
-            && machine.has_memory_for(projects[index.0].next_memory_bytes())
+        machine.shares.set_active(&indices(projects, &Project::has_work));
+        while let Some(slot) = machine.assignments.iter().position(Option::is_none)
+            && let ready = indices(projects, &|it| it.next_memory_bytes(machine).is_some())
+            && let Some(index) = machine.shares.next(ready)
+            && machine.has_memory_for(projects[index.0].next_memory_bytes(machine))
             && start_run(slot, &mut projects[index.0], machine)
         {}
+        self.apply_displacement();
+    }
+
+    fn apply_displacement(&mut self) {
+        if self.machine.cores.has_displaced() {
+            self.apply_decision();
+        }
     }
 
     /// The number of slots for which a project should hold leases.
@@ -57,7 +66,9 @@ impl Agent {
 
 /// Starts a project's next lease in a free slot. Returns `false` if it has none.
 fn start_run(slot: usize, project: &mut Project, machine: &mut Machine) -> bool {
-    let Some(run) = project.protocol.start_run() else { return false };
+    let Some(run) = project.protocol.start_admitted(|cores| machine.may_start(cores)) else {
+        return false;
+    };
     let replica = run.grant.lease.replica;
     project.science.on_run_started(replica.unit.job);
     machine.resume(slot);
@@ -65,8 +76,11 @@ fn start_run(slot: usize, project: &mut Project, machine: &mut Machine) -> bool 
         Ok(spec) => {
             let expected = project.protocol.run_time().average().unwrap_or(RUN_TIME_GUESS);
             let charge = machine.shares.begin(&project.index, expected);
-            let memory_bytes = spec.limits.memory_bytes;
-            machine.assign(slot, Assignment::new(project.index, replica, memory_bytes, charge));
+            let draft = run.job.manifest.draft();
+            let memory_bytes =
+                run_spec::limits(draft, run.grant.lease.raised_limits()).memory_bytes;
+            let assignment = Assignment::new(project.index, replica, memory_bytes, charge);
+            machine.assign(slot, assignment, draft.app.kind.cores().into());
             machine.pool.run(slot, spec);
         }
         Err(error) => {

@@ -16,10 +16,11 @@ pub(super) async fn clause(error: &AppError, job: &Job, cache: &Cache) -> String
     if error.stack.is_empty() {
         return String::new();
     }
+    let Some(program) = job.program() else { return String::new() };
     let Ok(Some(original)) = cache.get(job.manifest.draft().app.module).await else {
         return String::new();
     };
-    let (frames, paths) = (error.stack.clone(), [original.path(), job.program.module.path()]);
+    let (frames, paths) = (error.stack.clone(), [original.path(), program.module.path()]);
     let calls = blocking(move || {
         let [original, prepared] = paths;
         describe_stack(&frames, &fs::read(original).unwrap_or_default(), || fs::read(prepared).ok())

@@ -19,7 +19,7 @@ use manyhands_sandbox::{RunReport, checkpoint};
 use tokio::task::{AbortHandle, JoinSet};
 
 use super::connection::Connection;
-use super::job::{self, Job, PreparedModules, Toolchain};
+use super::job::{self, Job, NativeAllowance, PreparedModules, Toolchain};
 use super::machine::Machine;
 use super::outputs::{self, OutputOptions};
 use super::resources::Native;
@@ -51,14 +51,15 @@ pub(super) struct TaskRunner {
     cache: Cache,
     identity: Identity,
     prepared: PreparedModules,
+    native: Option<Arc<NativeAllowance>>,
     set: JoinSet<Finished>,
     running: BTreeMap<TaskId, AbortHandle>,
 }
 
 impl TaskRunner {
-    pub(super) fn new(cache: Cache, identity: Identity) -> Self {
+    pub(super) fn new(cache: Cache, identity: Identity, native: Option<NativeAllowance>) -> Self {
         let (prepared, set, running) = Default::default();
-        Self { cache, identity, prepared, set, running }
+        Self { cache, identity, prepared, native: native.map(Arc::new), set, running }
     }
 
     /// Starts a task. Returns its result if it needed no I/O.
@@ -125,8 +126,10 @@ impl TaskRunner {
         loop {
             match self.set.join_next().await? {
                 Ok(finished) if self.running.remove(&finished.id).is_some() => {
-                    if let Ok(TaskOutput::Job(job)) = &finished.result {
-                        job.program.record_in(&mut self.prepared);
+                    if let Ok(TaskOutput::Job(job)) = &finished.result
+                        && let Some(program) = job.program()
+                    {
+                        program.record_in(&mut self.prepared);
                     }
                     return Some(finished);
                 }
@@ -151,6 +154,7 @@ impl TaskRunner {
             compiler: machine.pool.compiler.handle(),
             folder: machine.programs_folder.clone(),
             prepared: self.prepared.clone(),
+            native: self.native.clone(),
         };
         Execution::Background(Box::pin(async move {
             let loaded = job::load(&source, &toolchain, &description, memory_bytes).await;

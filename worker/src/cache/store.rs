@@ -177,7 +177,11 @@ impl Cache {
         blobs: impl Iterator<Item = &'a Artefact>,
     ) -> Result<(), CacheError> {
         let distinct: BTreeMap<Digest, u64> = blobs.map(|blob| (blob.digest, blob.bytes)).collect();
-        let needed = distinct.into_values().fold(0, u64::saturating_add);
+        self.check_size(distinct.into_values().fold(0, u64::saturating_add))
+    }
+
+    /// Fails if this many bytes can never be in the cache.
+    pub(crate) fn check_size(&self, needed: u64) -> Result<(), CacheError> {
         let limit = self.shared.index().bytes_max();
         if needed > limit {
             return Err(CacheError::TooSmall { needed: Size(needed), limit: Size(limit) });

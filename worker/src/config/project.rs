@@ -8,6 +8,7 @@ use serde::{Deserialize, Deserializer};
 
 use super::bounds::{check_name, require};
 use super::error::ConfigError;
+use super::native::{NativeSettings, RawNative};
 use super::quantity::StringVisitor;
 use crate::data_folder::coordinator_name;
 
@@ -26,6 +27,8 @@ pub struct RawProject {
     pub share: Option<u32>,
     /// A display name. Default: the coordinator's address.
     pub name: Option<String>,
+    /// Allows native jobs of some of the project's scientists. Default: none.
+    pub native: Option<RawNative>,
 }
 
 /// One project's validated settings.
@@ -37,6 +40,8 @@ pub struct ProjectConfig {
     pub share: u32,
     /// The configured display name; may be empty.
     pub name: String,
+    /// The native jobs that may run, if any.
+    pub native: Option<NativeSettings>,
 }
 
 impl ProjectConfig {
@@ -51,13 +56,13 @@ impl RawProject {
     /// A project with the default share and name.
     #[must_use]
     pub const fn new(invite: Invite) -> Self {
-        Self { invite, share: None, name: None }
+        Self { invite, share: None, name: None, native: None }
     }
 }
 
 impl From<ProjectConfig> for RawProject {
-    fn from(ProjectConfig { invite, share, name }: ProjectConfig) -> Self {
-        Self { invite, share: Some(share), name: Some(name) }
+    fn from(ProjectConfig { invite, share, name, native }: ProjectConfig) -> Self {
+        Self { invite, share: Some(share), name: Some(name), native: native.map(Into::into) }
     }
 }
 
@@ -75,13 +80,14 @@ pub(super) fn resolve(
     require("project", raw.len() <= PROJECTS_MAX, "at most 16 projects are allowed")?;
     let raw = invite.map(RawProject::new).into_iter().chain(raw);
     let mut projects: Vec<ProjectConfig> = Vec::new();
-    for RawProject { invite, share, name } in raw {
+    for RawProject { invite, share, name, native } in raw {
         let (share, name) = (share.unwrap_or(1), name.unwrap_or_default());
         require("share", share <= SHARE_MAX, "must be at most 1000000")?;
         check_name("name", &name)?;
         let is_new = projects.iter().all(|other| !same_coordinator(&other.invite, &invite));
         require("project", is_new, "each coordinator may be listed only once")?;
-        projects.push(ProjectConfig { invite, share, name });
+        let native = native.map_or(Ok(None), |native| native.resolve(&invite))?;
+        projects.push(ProjectConfig { invite, share, name, native });
     }
     if projects.is_empty() {
         let hint = "provide a coordinator's invite in the settings file or with --join";

@@ -48,6 +48,8 @@ pub struct Config {
     pub priority: Priority,
     /// The memory limit of one program.
     pub slot_memory_bytes: u64,
+    /// The memory limit of one native unit, which may exceed 4 GiB.
+    pub native_memory_bytes: u64,
     /// The size limit of the blob caches, for all projects together.
     pub cache_bytes_max: u64,
     /// The interval between checkpoints of a running program.
@@ -114,6 +116,7 @@ impl Config {
             slots,
             priority: raw.priority.or(pilot_priority).unwrap_or_default(),
             slot_memory_bytes,
+            native_memory_bytes: raw.slot_memory.unwrap_or_else(|| budget.native_bytes_max()),
             cache_bytes_max: raw.cache_max.unwrap_or(4 << 30),
             checkpoint_interval: raw.checkpoint_interval.unwrap_or(Span::seconds(30)),
             checkpoint_upload_bytes_max: raw.checkpoint_upload_max.unwrap_or(16 << 20),

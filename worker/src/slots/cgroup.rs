@@ -19,6 +19,8 @@ mod types;
 use self::linux as system;
 #[cfg(not(target_os = "linux"))]
 use self::other as system;
+#[cfg(target_os = "linux")]
+pub(super) use self::system::UnitCgroup;
 pub(super) use self::system::add_slot;
 #[cfg(target_os = "linux")]
 pub use self::system::inspect_cgroup;

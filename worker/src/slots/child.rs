@@ -28,7 +28,7 @@ use crate::isolation::{self, AllowedPaths};
 use crate::slots::cache::SlotCache;
 use crate::slots::command::{InputFile, RunSpec};
 use crate::slots::control_channel::ControlChannel;
-use crate::slots::{frame, handshake, process as system, wire};
+use crate::slots::{frame, handshake, native, process as system, wire};
 
 /// The number of compiled modules that stay loaded.
 const PROGRAMS_MAX: usize = 4;
@@ -38,6 +38,9 @@ const INLINE_BYTES_MAX: u64 = 1 << 20;
 /// The entry point of a slot process. Runs until standard input closes.
 #[must_use]
 pub fn slot_main() -> ExitCode {
+    if let Some(exit_code) = native::run_init() {
+        return exit_code;
+    }
     match serve() {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {

@@ -19,5 +19,7 @@ pub(super) use self::system::{
 };
 #[cfg(unix)]
 use self::unix as system;
+#[cfg(target_os = "linux")]
+pub(super) use self::unix::lower_thread_priority;
 #[cfg(windows)]
 use self::windows as system;

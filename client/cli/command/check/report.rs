@@ -237,7 +237,7 @@ pub(super) fn row(
     }
 }
 
-fn output_row(output: &Output) -> OutputRow {
+pub(super) fn output_row(output: &Output) -> OutputRow {
     OutputRow {
         name: output_name(&output.name).to_owned(),
         size_bytes: output.size_bytes,
@@ -251,7 +251,7 @@ fn stack(run: &RunReport, module: &[u8]) -> Vec<String> {
 }
 
 /// The first lines of standard output, followed by `…` if there is more.
-fn stdout_excerpt(outputs: &[Output]) -> Vec<String> {
+pub(super) fn stdout_excerpt(outputs: &[Output]) -> Vec<String> {
     let stdout = outputs.iter().find(|output| output.name == "stdout").map(|it| &it.content);
     let Some(Content::Inline(bytes)) = stdout else { return Vec::new() };
     let text = String::from_utf8_lossy(&bytes[..bytes.len().min(PRINTED_BYTES_MAX)]);

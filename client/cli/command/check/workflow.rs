@@ -20,8 +20,10 @@ use manyhands_proto::convert::{canonical_outputs, encode_manifest};
 use manyhands_proto::v1;
 use manyhands_proto::v1::unit_outputs::End;
 use manyhands_worker::guest;
+use manyhands_worker::internal::native_failure;
 use manyhands_worker::sandbox::{Input, Outcome, RunReport, Unit};
 
+use super::containers::Containers;
 use super::sample::job_outputs;
 use super::scratch::{Outputs, STDOUT, output_name};
 use crate::failure;
@@ -48,6 +50,8 @@ pub(super) struct LocalWorkflow {
     /// The connection to their coordinator, if there are any.
     session: Option<Session>,
     compiled: BTreeMap<Digest, Arc<CompiledJob>>,
+    /// Opened for the first native unit.
+    containers: Option<Containers>,
     outputs: BTreeMap<(Digest, u32), Outputs>,
     /// The units for which an earlier generation stands in.
     substituted: BTreeSet<(Digest, u32)>,
@@ -70,6 +74,7 @@ impl LocalWorkflow {
             sources,
             session,
             compiled,
+            containers: None,
             outputs,
             substituted,
             terminal,
@@ -90,6 +95,23 @@ impl LocalWorkflow {
             Arc::new(blocking(job, CompiledJob::new).await?.map_err(failure::local_run)?);
         self.compiled.insert(module, Arc::clone(&compiled));
         Ok(compiled)
+    }
+
+    /// Runs a loaded unit of either kind.
+    pub(super) async fn run_loaded(
+        &mut self,
+        job: &Arc<JobFile>,
+        index: u32,
+        unit: Unit,
+    ) -> Result<RunReport, Failure> {
+        let Some(app) = job.manifest.draft().app.kind.native() else {
+            return blocking(&self.compiled(job).await?, move |it| it.run_once(unit).0).await;
+        };
+        let containers = match &mut self.containers {
+            Some(containers) => containers,
+            none => none.insert(Box::pin(Containers::open()).await?),
+        };
+        Box::pin(containers.run((job, app), index, unit)).await
     }
 
     /// Stores the outputs of a run for the units that read them.
@@ -206,8 +228,11 @@ impl LocalWorkflow {
             return Ok(());
         }
         let Some(unit) = Box::pin(self.try_load(job, index, true)).await? else { return Ok(()) };
-        let (run, _) = blocking(&self.compiled(job).await?, move |it| it.run_once(unit)).await?;
+        let run = self.run_loaded(job, index, unit).await?;
         let reason = match &run.outcome {
+            Outcome::AppError(error) if job.manifest.draft().app.kind.is_native() => {
+                native_failure(error).1
+            }
             Outcome::AppError(error) => error.to_string(),
             Outcome::HostError(error) => error.to_string(),
             Outcome::Success(_) | Outcome::Drained(_) | Outcome::Halted(_) => {

@@ -27,6 +27,7 @@ pub(super) fn split(
     }
     let stage_only_keys = [
         ("args", file.args.first().map(Spanned::span)),
+        ("command", file.command.as_ref().map(Spanned::span)),
         ("outputs", file.outputs.first().map(Spanned::span)),
         ("temporary", file.temporary.first().map(Spanned::span)),
         ("optional", file.optional.first().map(Spanned::span)),
@@ -66,18 +67,23 @@ fn with_defaults(mut stage: RawJob, file: &RawJob) -> RawJob {
         "" => stage.name = file.name.clone(),
         name => *stage.name.get_mut() = format!("{name}/{}", stage.name.get_ref()),
     }
-    if stage.module.span().is_empty() {
-        stage.module = file.module.clone();
-        inherit(&mut stage.kind, &file.kind);
+    if stage.command.is_some() {
+        inherit(&mut stage.image, &file.image);
+        inherit(&mut stage.cores, &file.cores);
+    } else {
+        if stage.module.span().is_empty() {
+            stage.module = file.module.clone();
+            inherit(&mut stage.kind, &file.kind);
+        }
+        inherit(&mut stage.checkpoint, &file.checkpoint);
+        inherit(&mut stage.clock, &file.clock);
+        inherit(&mut stage.profile, &file.profile);
     }
     // `confidence` and `quorum.size` exclude each other, so a stage that sets one inherits neither.
     if stage.confidence.is_none() && stage.quorum.size.is_none() {
         (stage.confidence, stage.quorum.size) = (file.confidence.clone(), file.quorum.size.clone());
     }
     inherit(&mut stage.description, &file.description);
-    inherit(&mut stage.checkpoint, &file.checkpoint);
-    inherit(&mut stage.clock, &file.clock);
-    inherit(&mut stage.profile, &file.profile);
     inherit(&mut stage.browsers, &file.browsers);
     inherit(&mut stage.hosts, &file.hosts);
     inherit(&mut stage.confidential, &file.confidential);

@@ -20,6 +20,7 @@ fn enrol(n: u32) -> Command {
     key[..4].copy_from_slice(&n.to_le_bytes());
     let capabilities = Capabilities {
         supports_confidential: false,
+        native: None,
         slots: 1,
         memory_bytes: 1,
         profiles: [1].into(),

@@ -12,6 +12,7 @@ use manyhands_core::host::{Counters, Decided, Host, HostState, Reopening};
 use manyhands_core::internal::TrustRecord;
 use manyhands_core::job::requirement::Capabilities;
 use manyhands_core::store::StoreError;
+use manyhands_proto::v1;
 use prost::Message;
 
 use super::membership::MembershipBody;
@@ -140,6 +141,8 @@ struct CapabilitiesBody {
     applies_raised_limits: bool,
     #[prost(bool, tag = "8")]
     supports_confidential: bool,
+    #[prost(message, optional, tag = "9")]
+    native: Option<v1::NativeOffer>,
 }
 
 #[derive(Clone, Copy, PartialEq, Message)]
@@ -335,6 +338,7 @@ impl From<&Capabilities> for CapabilitiesBody {
             version: capabilities.version.clone(),
             applies_raised_limits: capabilities.applies_raised_limits,
             supports_confidential: capabilities.supports_confidential,
+            native: capabilities.native.clone().map(|offer| (*offer).into()),
         }
     }
 }
@@ -343,6 +347,7 @@ impl TryFrom<CapabilitiesBody> for Capabilities {
     type Error = StoreError;
 
     fn try_from(body: CapabilitiesBody) -> Result<Self, StoreError> {
+        let native = body.native.map(TryInto::try_into).transpose();
         Ok(Self {
             slots: narrow("slots", body.slots)?,
             memory_bytes: body.memory_bytes,
@@ -352,6 +357,7 @@ impl TryFrom<CapabilitiesBody> for Capabilities {
             version: body.version,
             applies_raised_limits: body.applies_raised_limits,
             supports_confidential: body.supports_confidential,
+            native: native.map_err(|error| corrupt("native", error))?.map(Box::new),
         })
     }
 }

@@ -109,6 +109,8 @@ pub(crate) struct JobBody {
     restrictions: Option<RestrictionsBody>,
     #[prost(uint32, tag = "34")]
     withdrawals: u32,
+    #[prost(message, optional, tag = "35")]
+    native: Option<v1::NativeApp>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -187,10 +189,8 @@ impl From<&Job> for JobBody {
             signature: job.signature.0.to_vec(),
             name: job.name.clone(),
             units_total: job.units_total,
-            is_step: match job.requirement.kind {
-                Kind::Command => false,
-                Kind::Step => true,
-            },
+            is_step: job.requirement.kind == Kind::Step,
+            native: job.requirement.kind.native().map(Into::into),
             memory_bytes_max: job.requirement.memory_bytes_max,
             profile: job.requirement.profile,
             policy: job.policy.into(),
@@ -272,7 +272,7 @@ pub(crate) fn job(columns: Columns) -> Result<Job, StoreError> {
         name: body.name,
         units_total: body.units_total,
         requirement: Requirement {
-            kind: if body.is_step { Kind::Step } else { Kind::Command },
+            kind: kind(body.is_step, body.native)?,
             memory_bytes_max: body.memory_bytes_max,
             profile: body.profile,
         },
@@ -370,5 +370,12 @@ mod tests {
         assert_eq!(v1::Policy::from(policy).encode_to_vec(), STORED);
         let read = v1::Policy::decode(&STORED[..]).unwrap();
         assert_eq!(Policy::try_from(read).unwrap(), policy);
+    }
+}
+
+fn kind(is_step: bool, native: Option<v1::NativeApp>) -> Result<Kind, StoreError> {
+    match native {
+        Some(app) => app.try_into().map(Kind::Native).map_err(|error| corrupt("native", error)),
+        None => Ok(if is_step { Kind::Step } else { Kind::Command }),
     }
 }

@@ -22,7 +22,7 @@ pub(crate) struct UnitBody {
     #[prost(message, repeated, tag = "2")]
     replicas: Vec<ReplicaBody>,
     /// The reason, if the unit has failed.
-    #[prost(oneof = "FailBody", tags = "3, 4, 5, 41, 12")]
+    #[prost(oneof = "FailBody", tags = "3, 4, 5, 41, 12, 42")]
     fail: Option<FailBody>,
     #[prost(uint32, tag = "6")]
     reopened: u32,
@@ -55,6 +55,8 @@ enum FailBody {
     Limit(String),
     #[prost(string, tag = "12")]
     Input(String),
+    #[prost(string, tag = "42")]
+    Mismatch(String),
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -136,6 +138,7 @@ impl From<&FailReason> for FailBody {
             FailReason::App { message } => Self::App(message.clone()),
             FailReason::Limit { message } => Self::Limit(message.clone()),
             FailReason::Input { message } => Self::Input(message.clone()),
+            FailReason::Mismatch { message } => Self::Mismatch(message.clone()),
             FailReason::TooManyTries { replicas, message } => {
                 let replicas = u32::from(*replicas);
                 let message = message.clone();
@@ -158,6 +161,7 @@ impl TryFrom<FailBody> for FailReason {
             FailBody::App(message) => Self::App { message },
             FailBody::Limit(message) => Self::Limit { message },
             FailBody::Input(message) => Self::Input { message },
+            FailBody::Mismatch(message) => Self::Mismatch { message },
             FailBody::TooManyTries(TooManyTries { replicas, message }) => {
                 Self::TooManyTries { replicas: narrow("replicas", replicas)?, message }
             }

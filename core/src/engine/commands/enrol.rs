@@ -20,6 +20,7 @@ use crate::host::membership::{Admission, Membership};
 use crate::host::volunteer::Volunteer;
 use crate::host::{Counters, Host, HostState};
 use crate::internal::TrustRecord;
+use crate::job::native::SIGNERS_MAX;
 use crate::job::requirement::Capabilities;
 use crate::store::{LastIds, Store, StoreError, Write};
 
@@ -103,6 +104,8 @@ fn validate(host: Option<&Host>, enrol: &Enrol) -> Result<(), Refusal> {
     check::within("slots", (*slots).into(), 1, u16::MAX.into())?;
     // A machine may have more memory than a unit can use.
     check::within("memory_bytes", *memory_bytes, 1, MEMORY_BYTES_MAX.saturating_mul(1_024))?;
+    let signers = enrol.capabilities.native.as_ref().map_or(0, |offer| offer.signers.len());
+    check::within("signers", signers as u64, 0, SIGNERS_MAX as u64)?;
     check::within("profiles", profiles.len() as u64, 1, PROFILES_MAX as u64)
 }
 

@@ -119,7 +119,7 @@ fn store_checkpoint(rows: &mut Rows, renewal: &Renewal, new: CheckpointRef) -> R
     let kind = rows.job(replica.unit.job).requirement.kind;
     match kind {
         Kind::Step => {}
-        Kind::Command => return Err(Refusal::NoCheckpoints { replica, kind }),
+        Kind::Command | Kind::Native(_) => return Err(Refusal::NoCheckpoints { replica, kind }),
     }
     check::within("checkpoint.bytes", new.bytes, 1, CHECKPOINT_BYTES_MAX)?;
     let stored = rows.replica(replica).and_then(|row| row.checkpoint.as_deref());

@@ -175,7 +175,8 @@ fn track_demand(host: &Host, budget: LeaseBudget, idle: Idle, cx: &mut Context<'
     if cx.tracker.set_idle_slots(host, idle_slots, cx.now) {
         balance::schedule_scan(cx);
     }
-    let Some(threshold) = budget.refill_threshold() else { return false };
+    let when_a_lease_ends = budget.is_fragmented().then_some(Span::ZERO);
+    let Some(threshold) = budget.refill_threshold().or(when_a_lease_ends) else { return false };
     cx.tracker.set_refill_threshold(host.id, threshold);
     threshold > Span::ZERO
 }
@@ -259,7 +260,10 @@ pub(crate) fn lease(
         advance(rows, replica_id, cx);
     }
     let expected_cpu = cx.estimates.run_time(id.job, id.index, host);
-    cx.tracker.add_lease(rows.host(host), replica_id, expected_cpu.unwrap_or(PREFETCH), cx.now);
+    let cores = rows.job(id.job).requirement.kind.cores();
+    let size = (expected_cpu.unwrap_or(PREFETCH), cores);
+    cx.tracker.add_wide_lease(rows.host(host), replica_id, size, cx.now);
+    let expected_cpu = expected_cpu.map(|run| Span(run.0.saturating_mul(cores.into())));
     LeaseGrant { resume_from, inputs, expected_cpu, ..grant::new(lease, raised) }
 }
 

@@ -14,7 +14,7 @@ use crate::job::workflow::Scope;
 use crate::job::{Counts, JobState, Settling};
 use crate::unit::replica::{Failure, Replica, ReplicaState};
 use crate::unit::transition::{self, Transition};
-use crate::unit::{UnitState, WorkUnit};
+use crate::unit::{FailReason, UnitState, WorkUnit, mismatch};
 
 /// Advances a unit after one of its replicas has changed. The unit, its job and the hosts of its
 /// replicas must be loaded.
@@ -26,6 +26,7 @@ pub(crate) fn advance(rows: &mut Rows, changed: ReplicaId, cx: &mut Context<'_>)
     sampling::draw(rows, id, is_untainted, cx);
     if dispute::continue_or_open(rows, id, is_untainted, cx)
         || abandon_if_different(rows, id, is_untainted, cx)
+        || fail_on_mismatch(rows, id, is_untainted, cx)
     {
         return;
     }
@@ -68,6 +69,26 @@ pub(crate) fn reannounce(rows: &Rows, id: UnitId, cx: &mut Context<'_>) {
 pub(crate) fn fail_over_limit(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {
     transition::give_up(rows.unit_mut(id), 0);
     count_failed(rows, id, cx);
+}
+
+/// Fails a native unit whose votes differ. Returns whether it did. The likely cause is the program,
+/// so more replicas would only delay the scientist's finding out.
+fn fail_on_mismatch(
+    rows: &mut Rows,
+    id: UnitId,
+    is_untainted: impl Fn(&Replica) -> bool,
+    cx: &mut Context<'_>,
+) -> bool {
+    let is_native = rows.job(id.job).requirement.kind.is_native();
+    let unit = rows.unit(id).filter(|unit| is_native && unit.state == UnitState::Open);
+    let Some(message) = unit.and_then(|unit| mismatch::describe(unit, is_untainted)) else {
+        return false;
+    };
+    let aborted = transition::cancel(rows.unit_mut(id));
+    rows.unit_mut(id).state = UnitState::Failed { reason: FailReason::Mismatch { message } };
+    abort_leases(rows, id, &aborted, cx);
+    count_failed(rows, id, cx);
+    true
 }
 
 fn count_failed(rows: &mut Rows, id: UnitId, cx: &mut Context<'_>) {

@@ -21,6 +21,11 @@ const SUSPENSION_GROWTH: u64 = 30;
 
 /// Counts a wrong result, revokes its credit, and suspends its host if warranted.
 pub(crate) fn blame(rows: &mut Rows, id: UnitId, wrong: &Replica, cx: &mut Context<'_>) {
+    // Honest hosts may get different native results.
+    if rows.job(id.job).requirement.kind.is_native() {
+        rows.job_mut(id.job).tally.invalid += 1;
+        return;
+    }
     let is_lie = rows.unit(id).is_some_and(|unit| is_shared(unit, wrong));
     if is_lie {
         ban_accomplices(rows, id, wrong, cx);

@@ -82,6 +82,8 @@ fn post_entry(rows: &mut Rows, id: ReplicaId, kind: Kind, at: Timestamp) {
 }
 
 fn credit_for(rows: &Rows, id: ReplicaId, replica: &Replica) -> MicroCredits {
-    let cpu_ms_max = rows.job(id.unit.job).policy.cpu_ms_max.0;
-    credit::claim(replica.usage().unwrap_or_default().work, cpu_ms_max)
+    let job = rows.job(id.unit.job);
+    // A native program has no work count that another host could verify.
+    let usage = replica.usage().filter(|_| !job.requirement.kind.is_native());
+    credit::claim(usage.unwrap_or_default().work, job.policy.cpu_ms_max.0)
 }

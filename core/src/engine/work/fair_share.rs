@@ -16,7 +16,7 @@ use crate::job::Job;
 use crate::query::{storage_wait, units_in_progress};
 use crate::store::{Store, StoreError};
 use crate::unit::WorkUnit;
-use crate::unit::replica::{Output, Replica};
+use crate::unit::replica::{Output, Replica, Usage};
 
 /// The assumed run time of a unit until its job's first report.
 const DEFAULT_RUN: Span = Span::seconds(1);
@@ -85,7 +85,12 @@ pub(crate) fn charge_leases(job: &Job, units: &[UnitId], host: HostId, cx: &mut 
     let run =
         |unit: &UnitId| cx.estimates.run_time(job.id, unit.index, host).unwrap_or(DEFAULT_RUN);
     let total = units.iter().map(run).fold(Span::ZERO, Span::plus);
-    cx.schedule.begin(job, units.len() as u64, total);
+    cx.schedule.begin(job, units.len() as u64, slot_time(job, total));
+}
+
+/// The time for which units that run for `run` hold slots, summed over their slots.
+fn slot_time(job: &Job, run: Span) -> Span {
+    Span(run.0.saturating_mul(job.requirement.kind.cores().into()))
 }
 
 /// Refunds the charge for a lease that was returned unstarted.
@@ -103,20 +108,23 @@ pub(crate) fn charge_report(
 ) {
     let Some(unit) = rows.unit(id.unit) else { return };
     let Some(replica) = unit.replica(id.number) else { return };
-    // A program runs on one core, so its CPU time cannot exceed the elapsed time.
+    let job = rows.job(id.unit.job);
+    let run =
+        |usage: &Usage| if job.requirement.kind.is_native() { usage.wall_ms } else { usage.cpu_ms };
+    // A run cannot be longer than its lease.
     let elapsed = cx.now.since(replica.leased_at);
     let expected =
         cx.estimates.run_time(id.unit.job, id.unit.index, replica.host).unwrap_or(DEFAULT_RUN);
     let (used, outputs) = match outcome {
-        Outcome::Success { outputs, usage } => (Span(usage.cpu_ms), outputs.as_slice()),
-        Outcome::AppError { usage, .. } => (Span(usage.cpu_ms), [].as_slice()),
+        Outcome::Success { outputs, usage } => (Span(run(usage)), outputs.as_slice()),
+        Outcome::AppError { usage, .. } => (Span(run(usage)), [].as_slice()),
         Outcome::HostError { .. }
         | Outcome::Aborted
         | Outcome::Returned
         | Outcome::Replayed { .. } => (expected, [].as_slice()),
     };
     let bytes = new_bytes(unit, outputs);
-    cx.schedule.end(rows.job(id.unit.job), used.min(elapsed));
+    cx.schedule.end(job, slot_time(job, used.min(elapsed)));
     if bytes > 0 && rows.job(id.unit.job).deleted_at.is_none() {
         let job = rows.job_mut(id.unit.job);
         job.stored_bytes = job.stored_bytes.saturating_add(bytes);

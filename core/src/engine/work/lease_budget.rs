@@ -3,6 +3,7 @@
 
 use crate::api::settings::LeaseSizing;
 use crate::base::counter;
+use crate::base::id::HostId;
 use crate::base::time::Span;
 use crate::engine::state::context::Context;
 use crate::host::Host;
@@ -26,6 +27,14 @@ pub(crate) struct LeaseBudget {
 struct Metered {
     slots: usize,
     free_slots: usize,
+    host: HostId,
+    /// The number of slots that a unit of the current job holds.
+    cores: usize,
+    /// The slots that the current job's units can get: the free ones, and those of narrower units,
+    /// which the worker would suspend (`worker/cores.rs`).
+    reachable_slots: usize,
+    /// The slots of the wide units that this request has chosen so far.
+    wide_slots: usize,
     /// The run time that still fits into the host's queue.
     queue_time: Span,
     /// The number of the current job's units that may still be queued.
@@ -34,6 +43,20 @@ struct Metered {
     has_files: bool,
     /// See [`LeaseBudget::reserve_next_slot`].
     is_reserved: bool,
+    /// See [`LeaseBudget::is_fragmented`].
+    is_fragmented: bool,
+}
+
+impl Metered {
+    /// The number of the current job's units that could start immediately.
+    fn startable(&self) -> usize {
+        self.free_slots.div_ceil(self.cores).min(self.reachable_slots / self.cores)
+    }
+
+    /// The share of the queue that a unit with the estimated run time `run` takes.
+    fn queue_share(&self, run: Option<Span>) -> Span {
+        Span(run.unwrap_or(PREFETCH).min(PREFETCH).0 * self.cores as u64)
+    }
 }
 
 impl LeaseBudget {
@@ -44,10 +67,19 @@ impl LeaseBudget {
             LeaseSizing::Metered => {
                 let Capacity { slots, free_slots, queued } = cx.tracker.capacity(host);
                 let queue_time = Span(PREFETCH.0.saturating_mul(slots as u64)).minus(queued);
-                let queue_units = 0;
-                let has_files = false;
-                let is_reserved = false;
-                Some(Metered { slots, free_slots, queue_time, queue_units, has_files, is_reserved })
+                Some(Metered {
+                    slots,
+                    free_slots,
+                    host: host.id,
+                    cores: 1,
+                    reachable_slots: free_slots,
+                    wide_slots: 0,
+                    queue_time,
+                    queue_units: 0,
+                    has_files: false,
+                    is_reserved: false,
+                    is_fragmented: false,
+                })
             }
         };
         Self { leases, metered }
@@ -66,40 +98,50 @@ impl LeaseBudget {
         let concurrent = |units: u32| units.saturating_mul(job.policy.quorum.into());
         let runnable = remaining.min(job.workflow.generation_units.map_or(remaining, concurrent));
         let share = runnable as usize / (2 * cx.tracker.slots());
+        // A host that serves several projects announces only this project's share of its slots.
+        metered.cores = usize::from(job.requirement.kind.cores()).min(metered.slots).max(1);
+        let fixed = || cx.tracker.slots_fixed_for(metered.host, metered.cores) + metered.wide_slots;
+        metered.reachable_slots = match metered.cores {
+            1 => metered.free_slots,
+            _ => metered.slots.saturating_sub(fixed()),
+        };
         let samples = cx.estimates.sample_count(job.id) as usize;
         metered.has_files = job.file_axis.is_some();
         metered.queue_units = share.saturating_mul(metered.slots).min(samples.max(metered.slots));
+        metered.is_fragmented |= metered.cores > 1 && remaining > 0;
     }
 
     /// The number of units that fit, if each has the estimated run time `run`.
     pub(crate) fn count(&self, run: Option<Span>) -> usize {
         let Some(metered) = &self.metered else { return self.leases };
-        let run = run.unwrap_or(PREFETCH).0.clamp(1, PREFETCH.0);
+        let run = metered.queue_share(run).0.max(1);
         let queue_units = usize::try_from(metered.queue_time.0.div_ceil(run)).unwrap_or(usize::MAX);
-        metered.free_slots.saturating_add(queue_units.min(metered.queue_units)).min(self.leases)
+        metered.startable().saturating_add(queue_units.min(metered.queue_units)).min(self.leases)
     }
 
     /// Whether a unit of the current job fits, given its estimated run time.
     pub(crate) fn fits(&self, run: Option<Span>) -> bool {
-        let is_queued = self.metered.is_some_and(|it| it.free_slots == 0 && !it.has_files);
+        let is_queued = self.metered.is_some_and(|it| it.startable() == 0 && !it.has_files);
         let is_too_long = is_queued && run.is_some_and(|run| run > QUEUED_RUN_MAX);
         !self.is_full() && !is_too_long
     }
 
     /// Whether a unit could start immediately, or could use its time in the queue to fetch files.
     pub(crate) fn has_free_slot(&self) -> bool {
-        !self.is_full() && self.metered.is_none_or(|it| it.free_slots > 0 || it.has_files)
+        !self.is_full() && self.metered.is_none_or(|it| it.startable() > 0 || it.has_files)
     }
 
     /// Deducts a unit with the estimated run time `run`.
     pub(crate) fn consume(&mut self, run: Option<Span>) {
         self.leases = counter::minus(self.leases, 1);
         let Some(metered) = &mut self.metered else { return };
-        if metered.free_slots > 0 {
-            metered.free_slots -= 1;
+        if metered.startable() > 0 {
+            metered.free_slots = metered.free_slots.saturating_sub(metered.cores);
+            metered.reachable_slots -= metered.cores;
+            metered.wide_slots += if metered.cores > 1 { metered.cores } else { 0 };
         } else {
             metered.queue_units = metered.queue_units.saturating_sub(1);
-            metered.queue_time = metered.queue_time.minus(run.unwrap_or(PREFETCH).min(PREFETCH));
+            metered.queue_time = metered.queue_time.minus(metered.queue_share(run));
         }
     }
 
@@ -123,7 +165,8 @@ impl LeaseBudget {
 
     /// Whether no further unit of the current job fits.
     pub(crate) fn is_full(&self) -> bool {
-        let is_at_limit = self.metered.is_some_and(|it| it.free_slots == 0 && it.queue_units == 0);
+        let is_queue_full = |it: Metered| it.queue_units == 0 || it.queue_time == Span::ZERO;
+        let is_at_limit = self.metered.is_some_and(|it| it.startable() == 0 && is_queue_full(it));
         self.is_exhausted() || is_at_limit
     }
 
@@ -137,6 +180,12 @@ impl LeaseBudget {
     /// The number of free slots for which the host still wants leases.
     pub(crate) fn idle_slots(&self) -> usize {
         self.metered.map_or(0, |metered| metered.free_slots.min(self.leases))
+    }
+
+    /// Whether a job's units are wide, so that they may not fit although slots are free. The host
+    /// is then due for a refill whenever one of its leases ends.
+    pub(crate) fn is_fragmented(&self) -> bool {
+        self.metered.is_some_and(|metered| metered.is_fragmented)
     }
 
     /// If all slots are busy: the amount of queued work below which the host is due for a refill.

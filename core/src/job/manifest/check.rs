@@ -14,23 +14,53 @@ use super::table::Table;
 use super::template::{INPUT_PREFIX, Template};
 use crate::base::limits::{
     ARG_BYTES_MAX, ARGS_MAX, AXES_MAX, AXIS_VALUE_BYTES_MAX, AXIS_VALUES_MAX, COLUMNS_MAX,
-    DESCRIPTION_BYTES_MAX, ENV_MAX, INPUTS_MAX, MEMORY_BYTES_MAX, MODULE_BYTES_MAX, NAME_BYTES_MAX,
-    OUTPUTS_MAX, PRIVATE_INPUTS_MAX, UNITS_MAX,
+    DESCRIPTION_BYTES_MAX, ENV_MAX, INPUTS_MAX, MODULE_BYTES_MAX, NAME_BYTES_MAX, OUTPUTS_MAX,
+    PRIVATE_INPUTS_MAX, UNITS_MAX,
 };
 use crate::base::path;
+use crate::internal::NATIVE_PROFILE;
+use crate::job::native::{CORES_MAX, IMAGE_BYTES_MAX};
 
 /// Checks everything that does not depend on the axes.
 pub(super) fn plain_fields(draft: &Draft) -> Result<(), ManifestError> {
     name("name", &draft.name)?;
     length("description", &draft.description, DESCRIPTION_BYTES_MAX)?;
     let app = &draft.app;
-    bounds("app.module_bytes", app.module_bytes, 8, MODULE_BYTES_MAX)?;
-    bounds("app.memory_bytes_max", app.memory_bytes_max, 65_536, MEMORY_BYTES_MAX)?;
+    let (program_bytes_max, reserved): (u64, &[&str]) =
+        if app.kind.is_native() { (IMAGE_BYTES_MAX, &[]) } else { (MODULE_BYTES_MAX, &[STDOUT]) };
+    bounds("app.module_bytes", app.module_bytes, 8, program_bytes_max)?;
+    bounds("app.memory_bytes_max", app.memory_bytes_max, 65_536, app.kind.memory_bytes_max())?;
     count("args", draft.args.len(), ARGS_MAX)?;
     count("inputs", draft.inputs.len(), INPUTS_MAX)?;
     count("outputs", draft.outputs.len(), OUTPUTS_MAX - 1)?;
     paths("inputs", draft.inputs.iter().map(|input| input.path.as_str()), &[])?;
-    paths("outputs", draft.outputs.iter().map(String::as_str), &[STDOUT])
+    paths("outputs", draft.outputs.iter().map(String::as_str), reserved)
+}
+
+/// Checks the keys that only a native job has, and those that it cannot have.
+pub(super) fn native(draft: &Draft) -> Result<(), ManifestError> {
+    let Some(app) = draft.app.kind.native() else { return Ok(()) };
+    bounds("cores", app.cores.into(), 1, CORES_MAX.into())?;
+    has_profile(draft, NATIVE_PROFILE, "a native command")?;
+    let problem = if draft.args.is_empty() {
+        "`command` is empty"
+    } else if draft.policy.confidence.is_some() {
+        "`confidence` cannot be used with `command`, because honest hosts may get different native \
+         results; use `hosts` with a group that you trust, or `quorum.size`"
+    } else if draft.policy.quorum > 1 && !app.is_pinned {
+        "a native job with a quorum must pin its CPU level"
+    } else {
+        return Ok(());
+    };
+    Err(StageError::Unsupported(problem).into())
+}
+
+/// The coordinator signs the units of a deferred stage, and hosts accept no native job from it.
+pub(super) fn is_not_native(draft: &Draft) -> Result<(), ManifestError> {
+    let problem = "a stage with `command` cannot have or inherit an axis that another stage \
+                   writes, because hosts run only native units that you have signed; submit it as \
+                   its own job once the values are known";
+    if draft.app.kind.is_native() { Err(StageError::Unsupported(problem).into()) } else { Ok(()) }
 }
 
 /// Checks the axes, and returns the number of units.

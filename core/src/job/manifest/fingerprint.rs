@@ -7,6 +7,7 @@ use super::profile;
 use super::unit::{Recipe, file};
 use crate::base::digest::Digest;
 use crate::base::key::Key;
+use crate::job::native::NativeApp;
 use crate::job::requirement::Kind;
 
 /// Hashes tagged fields with their lengths, so that different sequences have different digests.
@@ -32,6 +33,9 @@ pub(super) fn scope(draft: &Draft, submitter: &Key) -> Digest {
     // To a program, all profiles with a working folder are the same.
     let guest = [draft.app.kind == Kind::Step, profile::has_working_folder(draft.app.profile)];
     fields.add(b'p', &[&submitter.0, draft.app.module.as_bytes(), &guest.map(u8::from)]);
+    if let Kind::Native(NativeApp { cores, isa, is_pinned }) = draft.app.kind {
+        fields.add(b'n', &[&cores.to_le_bytes(), isa.name().as_bytes(), &[is_pinned.into()]]);
+    }
     for input in &draft.inputs {
         if let Source::Fixed(file) = &input.source {
             fields.add(b'i', &[input.path.as_bytes(), file.digest.as_bytes()]);

@@ -2,6 +2,7 @@
 //! refused before any unit runs.
 
 use super::link::Sources;
+use crate::base::digest::Digest;
 use crate::base::path;
 use crate::job::manifest::check::{list_names, wildcards};
 use crate::job::manifest::dependency::Predecessor;
@@ -25,6 +26,7 @@ pub fn check_units(manifest: &Manifest, sources: &Sources<'_>) -> Result<(), Man
         return Ok(());
     }
     check_lists(manifest)?;
+    check_stdout(manifest, sources)?;
     let (units, dependencies) = (manifest.units_total(), manifest.dependencies());
     let inputs = 1 + manifest.draft().inputs.len() + dependencies.predecessors(units - 1).count();
     let step = (u64::from(units) * inputs as u64).div_ceil(CHECKED_INPUTS_MAX);
@@ -76,6 +78,23 @@ fn check_output(
     let kept = list_names(kept.iter().map(String::as_str).chain([STDOUT]));
     let kept = kept.trim_start_matches("it has ").to_owned();
     Err(StageError::NotWritten { output: output.into_owned(), kept }.into())
+}
+
+/// Checks that no standard output is needed that its job does not return. It would read as empty.
+fn check_stdout(manifest: &Manifest, sources: &Sources<'_>) -> Result<(), ManifestError> {
+    let planned = manifest.plan().into_iter().flat_map(|plan| &plan.inputs);
+    let inputs = manifest.dependencies().list().iter().chain(planned.map(|it| &it.dependency));
+    let fan_out = manifest.plan().and_then(|plan| plan.fan_out.as_ref());
+    let mut needed = (inputs.map(|input| (&input.output, input.source())))
+        .chain(fan_out.map(|it| (&it.output, Some(it.source))))
+        .chain(manifest.stop().output.iter().map(|output| (output, None)));
+    let is_missing = |(output, source): (&String, Option<Digest>)| {
+        let source = source.and_then(|it| sources.get(&it)).map_or(manifest, |it| it.manifest);
+        output == STDOUT && !source.draft().returns_stdout()
+    };
+    let problem = "standard output is needed, but a native stage with a quorum returns only its \
+                   `outputs`; add \"stdout\" to them";
+    if needed.any(is_missing) { Err(StageError::Unsupported(problem).into()) } else { Ok(()) }
 }
 
 /// Checks that each `{input:…}` can match an input. An expansion may have lost inputs, because

@@ -95,6 +95,8 @@ pub(super) struct TrackedHost {
 struct TrackedLease {
     replica: ReplicaId,
     run: Span,
+    /// The number of slots that it holds. After a restart, that is assumed to be 1.
+    cores: u16,
     started_at: Option<Timestamp>,
 }
 
@@ -147,10 +149,15 @@ impl TrackedHost {
         started.for_each(|at| *at = at.plus(stall));
     }
 
-    pub(super) fn add_lease(&mut self, replica: ReplicaId, run: Span, counts: &mut LeaseCounts) {
+    pub(super) fn add_lease(
+        &mut self,
+        replica: ReplicaId,
+        (run, cores): (Span, u16),
+        counts: &mut LeaseCounts,
+    ) {
         self.release(|lease| lease == replica, counts);
         counts.add(replica);
-        self.leases.push(TrackedLease { replica, run, started_at: None });
+        self.leases.push(TrackedLease { replica, run, cores, started_at: None });
         self.idle_slots = 0;
     }
 
@@ -175,17 +182,32 @@ impl TrackedHost {
         for replica in host.leases.iter().map(|lease| lease.replica) {
             if !self.leases.iter().any(|lease| lease.replica == replica) {
                 counts.add(replica);
-                self.leases.push(TrackedLease { replica, run: PREFETCH, started_at: None });
+                let (run, cores) = (PREFETCH, 1);
+                self.leases.push(TrackedLease { replica, run, cores, started_at: None });
             }
         }
     }
 
     /// Assumes that queued leases start as soon as slots are free.
     pub(super) fn start_queued(&mut self, now: Timestamp) {
-        let started = self.leases.iter().filter(|lease| lease.started_at.is_some()).count();
-        let free = usize::from(self.active_slots()).saturating_sub(started);
-        let queued = self.leases.iter_mut().filter(|lease| lease.started_at.is_none());
-        queued.take(free).for_each(|lease| lease.started_at = Some(now));
+        let started = self.slots_held(|lease| lease.started_at.is_some());
+        let mut free = usize::from(self.active_slots()).saturating_sub(started);
+        for lease in self.leases.iter_mut().filter(|lease| lease.started_at.is_none()) {
+            if free == 0 {
+                break;
+            }
+            lease.started_at = Some(now);
+            free = free.saturating_sub(lease.cores.into());
+        }
+    }
+
+    fn slots_held(&self, matches: impl Fn(&TrackedLease) -> bool) -> usize {
+        self.leases.iter().filter(|it| matches(it)).map(|it| usize::from(it.cores)).sum()
+    }
+
+    /// The slots of the leases that a unit with this many cores cannot displace.
+    pub(super) fn slots_fixed_for(&self, cores: usize) -> usize {
+        self.slots_held(|lease| usize::from(lease.cores) >= cores)
     }
 
     pub(super) fn active_slots(&self) -> u16 {
@@ -212,20 +234,20 @@ impl TrackedHost {
         self.queued().next().is_some()
     }
 
-    /// The queued work. Each lease counts as at most [`PREFETCH`].
+    /// The queued work. Each lease counts as at most [`PREFETCH`] for each of its slots.
     fn queued_work(&self) -> Span {
-        self.queued().fold(Span::ZERO, |sum, lease| sum.plus(lease.run.min(PREFETCH)))
+        Span(self.queued().map(|lease| lease.run.min(PREFETCH).0 * u64::from(lease.cores)).sum())
     }
 
     pub(super) fn capacity(&self, default_slots: u16) -> Capacity {
         let slots = usize::from(if self.is_connected { self.slots } else { default_slots });
-        let free_slots = slots.saturating_sub(self.leases.len());
+        let free_slots = slots.saturating_sub(self.slots_held(|_| true));
         Capacity { slots, free_slots, queued: self.queued_work() }
     }
 
     /// Returns whether the host is due for a refill, and if so clears its threshold.
     fn take_refill(&mut self) -> bool {
-        let has_free = self.leases.len() < usize::from(self.active_slots());
+        let has_free = self.slots_held(|_| true) < usize::from(self.active_slots());
         let is_due = self.refill_threshold.is_some_and(|min| has_free || self.queued_work() < min);
         if is_due {
             self.refill_threshold = None;

@@ -212,6 +212,7 @@ pub fn units(job: JobId) -> Vec<WorkUnit> {
         WorkUnit { test: CheckKind::Sample, ..unit(job.unit(10)) },
         failed(3, FailReason::App { message: message.clone() }),
         failed(6, FailReason::Limit { message: message.clone() }),
+        failed(11, FailReason::Mismatch { message: message.clone() }),
         failed(4, FailReason::TooManyTries { replicas: 300, message }),
         failed(5, FailReason::NoAgreement { replicas: 9, answers: 300 }),
         WorkUnit { state: UnitState::Cancelled, ..unit(job.unit(u32::MAX)) },
@@ -318,6 +319,7 @@ pub fn host(id: u64, deadlines: &[u64]) -> Host {
         nickname: format!("höst-{id}"),
         capabilities: Arc::new(Capabilities {
             supports_confidential: false,
+            native: None,
             slots: u16::MAX,
             memory_bytes: 1 << 36,
             profiles: BTreeSet::from([1, 70_000]),

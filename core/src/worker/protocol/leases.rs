@@ -224,9 +224,31 @@ impl<R: Resources> LeaseTable<R> {
         }
     }
 
+    /// The first ready lease whose number of cores `admits` accepts. Only a narrower lease
+    /// overtakes one that has to wait, because that one can displace it later.
+    pub(crate) fn next_admitted(&self, admits: impl Fn(u32) -> bool) -> Option<&Lease<R>> {
+        let mut narrowest = u32::MAX;
+        for lease in self.ready.iter().filter_map(|replica| self.get(*replica)) {
+            let cores = lease.cores();
+            if cores < narrowest && admits(cores) {
+                return Some(lease);
+            }
+            narrowest = narrowest.min(cores);
+            if narrowest == 1 {
+                break;
+            }
+        }
+        None
+    }
+
     /// Takes the next ready lease.
     pub(super) fn start_run(&mut self) -> Option<Run<R>> {
-        let lease = self.set_phase(*self.ready.front()?, Phase::Running)?;
+        self.start(*self.ready.front()?)
+    }
+
+    /// Takes a ready lease.
+    pub(crate) fn start(&mut self, replica: ReplicaId) -> Option<Run<R>> {
+        let lease = self.set_phase(replica, Phase::Running)?;
         lease.has_started = true;
         Some(Run {
             grant: lease.grant.clone(),

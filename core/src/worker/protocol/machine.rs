@@ -178,6 +178,12 @@ impl<R: Resources> Protocol<R> {
         if self.is_draining { None } else { self.pipeline.leases.start_run() }
     }
 
+    /// Like [`start_run`](Self::start_run), for a lease whose cores `admits` accepts.
+    pub(crate) fn start_first_admitted(&mut self, admits: impl Fn(u32) -> bool) -> Option<Run<R>> {
+        let next = self.leases().next_admitted(admits).filter(|_| !self.is_draining)?;
+        self.pipeline.leases.start(next.grant.lease.replica)
+    }
+
     /// The next message for the stream.
     pub fn poll_message(&mut self, now: Timestamp) -> Option<Outbound> {
         if self.session.as_mut()?.take_heartbeat(now) {

@@ -145,6 +145,7 @@ pub(super) fn capabilities() -> impl Strategy<Value = Capabilities> {
     (1_u16.., any::<u64>(), btree_set(any::<u32>(), 0..5), "[a-z0-9_]{1,8}", "[a-z]{1,8}").prop_map(
         |(slots, memory_bytes, profiles, isa, os)| Capabilities {
             supports_confidential: slots % 2 == 0,
+            native: None,
             slots,
             memory_bytes,
             profiles,

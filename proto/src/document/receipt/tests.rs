@@ -98,6 +98,7 @@ fn host(id: u64, state: HostState) -> Host {
         nickname: format!("höst {id}"),
         capabilities: Capabilities {
             supports_confidential: false,
+            native: None,
             slots: 1,
             memory_bytes: 1,
             profiles,

@@ -13,7 +13,7 @@ use manyhands_core::base::key::Key;
 use manyhands_core::base::limits::BATCH_MAX;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::host::availability::AvailabilityForecast;
-use manyhands_core::internal::{ConnectCommand, DisconnectCommand};
+use manyhands_core::internal::{ConnectCommand, DisconnectCommand, Isa, NativeOffer};
 use manyhands_core::job::manifest::dependency::question;
 use manyhands_core::job::manifest::profile::DEPENDENT;
 use manyhands_core::job::requirement::{BROWSER_OS, Capabilities};
@@ -24,7 +24,7 @@ use manyhands_core::worker::protocol::{self, Hello, Inbound, Outbound, Want};
 use super::{Coordinator, Fault, Outgoing, Session, Status, id_offset, unexpected_reply};
 use crate::message::{CloseReason, Downlink, Envelope, Uplink};
 use crate::scenario::Population;
-use crate::workload::PROFILE;
+use crate::workload::{PROFILE, SCIENTIST};
 
 /// The reports of one message, which are acknowledged together.
 struct ReportBatch {
@@ -290,8 +290,16 @@ fn check_refusal(index: u32, refusal: Refusal, population: &Population) -> Resul
 }
 
 fn enrolment(index: u32, key: Key, population: &Population) -> Enrol {
+    let offer = NativeOffer {
+        signers: BTreeSet::from([SCIENTIST]),
+        cores: population.slots,
+        memory_bytes: 1 << 30,
+        isa: Isa::X86_64,
+        has_pinned_level: true,
+    };
     let capabilities = Capabilities {
         supports_confidential: false,
+        native: (!population.browser).then(|| Box::new(offer)),
         slots: population.slots,
         memory_bytes: 1 << 30,
         profiles: BTreeSet::from([PROFILE, DEPENDENT]),

@@ -2,10 +2,10 @@
 
 use manyhands_core::api::command::Outcome;
 use manyhands_core::base::digest::Digest;
-use manyhands_core::base::id::UnitId;
+use manyhands_core::base::id::{ReplicaId, UnitId};
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::{Span, Timestamp};
-use manyhands_core::internal::{ReuploadTask, RunDuration};
+use manyhands_core::internal::{CoreTable, ReuploadTask, RunDuration};
 use manyhands_core::job::machine_limit::MachineLimit;
 use manyhands_core::unit::replica::Usage;
 use manyhands_core::worker::checkpoint::is_worth_uploading;
@@ -43,6 +43,7 @@ pub(super) struct Process {
     spool: Spool,
     cache: Cache,
     runs: Vec<Run>,
+    cores: CoreTable<ReplicaId>,
     slow_tasks: Vec<(Timestamp, TaskId, Task<SimIo>)>,
     key: Key,
     is_connected: bool,
@@ -54,8 +55,8 @@ impl Process {
     pub(super) fn install(key: Key, mut rng: SimRng, cx: &Context<'_>) -> Self {
         let spool = Spool::default();
         let protocol = Protocol::new(&config(key, &mut rng, cx), spool.recover(), cx.now);
-        let (attacker, cache, runs, slow_tasks, is_connected) = Default::default();
-        Self { protocol, attacker, spool, cache, runs, slow_tasks, key, is_connected, rng }
+        let (attacker, cache, runs, cores, slow_tasks, is_connected) = Default::default();
+        Self { protocol, attacker, spool, cache, runs, cores, slow_tasks, key, is_connected, rng }
     }
 
     /// Recovers from the spool after [`kill`](Self::kill).
@@ -152,8 +153,7 @@ impl Process {
 
     /// Advances the runs by `elapsed`, and ends the completed ones.
     pub(super) fn compute(&mut self, elapsed: Span, cx: &mut Context<'_>) {
-        let slots = usize::from(cx.population.slots);
-        for run in self.runs.iter_mut().filter(|run| run.is_computing()).take(slots) {
+        for run in self.runs.iter_mut().filter(|run| self.cores.is_running(&run.replica)) {
             run.spent = run.spent.plus(elapsed).min(run.cost);
         }
         for index in 0..self.runs.len() {
@@ -218,10 +218,11 @@ impl Process {
 
     /// The next time at which a run ends, a task finishes or a timeout fires.
     pub(super) fn due_at(&self, slots: u16, cx: &Context<'_>) -> Option<Timestamp> {
-        let running = self.runs.iter().filter(|run| run.is_computing()).take(slots.into());
+        let running = self.runs.iter().filter(|it| slots > 0 && self.cores.is_running(&it.replica));
         let ends = running.map(|run| cx.now.plus(run.cost.minus(run.spent)));
         let timeouts = [self.protocol.next_timeout(cx.now), self.spool.retry_at()];
-        let timeouts = timeouts.into_iter().chain([Attacker::next_burst(cx)]).flatten();
+        let others = [Attacker::next_burst(cx), self.cores.changes_at(cx.now)];
+        let timeouts = timeouts.into_iter().chain(others).flatten();
         ends.chain(self.slow_tasks.iter().map(|(at, ..)| *at)).chain(timeouts).min()
     }
 
@@ -281,14 +282,22 @@ impl Process {
     /// Starts runs in the free slots. Returns whether any run started.
     fn fill_slots(&mut self, slots: u16, cx: &mut Context<'_>) -> bool {
         let before = self.runs.len();
-        let mut busy = self.runs.iter().filter(|run| run.is_computing()).count();
-        while busy < slots.into()
-            && let Some(next) = self.protocol.start_run()
+        let (allowed, now) = (slots.into(), cx.now);
+        let is_computing = |replica: &ReplicaId| {
+            self.runs.iter().any(|run| run.replica == *replica && run.is_computing())
+        };
+        self.cores.retain(is_computing);
+        self.cores.update(cx.population.slots.into(), now);
+        while let Some(next) =
+            self.protocol.start_admitted(|cores| self.cores.admits(cores, allowed, now))
         {
             let mut run = Run::start(&next.grant.lease, next.inputs, &mut self.rng, cx);
             Attacker::intercept_run(&mut run, cx);
             self.protocol.handle(Event::Run(run.replica, RunEvent::Started), cx.now);
-            busy += usize::from(run.is_computing());
+            if run.is_computing() {
+                let cores = cx.workload.plan(run.replica.unit.job).kind().cores();
+                self.cores.start(run.replica, cores.into(), allowed, now);
+            }
             self.runs.push(run);
         }
         self.runs.len() > before

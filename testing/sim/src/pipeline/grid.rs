@@ -97,6 +97,7 @@ impl Grid {
             let applies_raised_limits = true;
             let capabilities = Capabilities {
                 supports_confidential: false,
+                native: None,
                 slots: 4,
                 memory_bytes: 1 << 30,
                 profiles,

@@ -137,6 +137,7 @@ impl Link {
         self.io.send_frame(Out::Proof(browser::prove(&self.identity, challenge, &self.origin)));
         let capabilities = v1::Capabilities {
             supports_confidential: false,
+            native: None,
             slots: self.slots,
             memory_bytes: MEMORY_BYTES_MAX,
             profiles: manyhands_prepare::PROFILES.to_vec(),

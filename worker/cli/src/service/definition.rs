@@ -40,6 +40,8 @@ fn escaped(text: &str) -> String {
 pub(crate) struct Service {
     /// The unit file or property list.
     pub(crate) file: PathBuf,
+    /// The drop-in that native jobs need, and its text.
+    pub(crate) native: Option<(PathBuf, String)>,
     /// The settings that `install --join` writes.
     pub(crate) settings: PathBuf,
     /// The data folder of a system service. A user service uses the default folder.

@@ -3,7 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use manyhands_console::failure::Failure;
+use manyhands_console::terminal::plain;
 use manyhands_worker::config::{Config, RawConfig};
+use manyhands_worker::internal::examine_native;
 
 use super::definition::{MARKER, Service, ServicePaths, inside_home};
 use super::files::{self, PlannedFile};
@@ -17,6 +19,8 @@ struct Plan {
     config: Config,
     program: PathBuf,
     files: Vec<PlannedFile>,
+    /// The drop-in of an earlier installation with native jobs, if this one allows none.
+    obsolete: Option<PathBuf>,
 }
 
 impl Install {
@@ -32,12 +36,23 @@ impl Install {
             for project in &plan.config.projects {
                 consent::obtain(&plan.config, &project.invite, &slots, self.yes, context).await?;
             }
+            consent::native::obtain(&plan.config, self.yes, context)?;
         } else {
             consent::require(&plan.config, &slots, self.yes, context).await?;
         }
         for file in &plan.files {
             file.write()?;
             context.terminal.line(&format!("wrote {}", file.path.display()))?;
+        }
+        if let Some(path) = &plan.obsolete {
+            std::fs::remove_file(path).map_err(|error| files::failure(path, &error))?;
+            context.terminal.line(&format!("removed {}", path.display()))?;
+        }
+        if plan.config.projects.iter().any(|project| project.native.is_some()) {
+            let finding = examine_native(slots, true).await;
+            if !finding.has_passed() {
+                context.terminal.note(&format!("warning: native jobs: {}", plain(&finding.detail)));
+            }
         }
         if self.no_start {
             return Ok(());
@@ -60,6 +75,7 @@ impl Install {
         let mut raw = settings::read_config(self.config.as_deref())?;
         raw.nickname = self.nickname.clone().or(raw.nickname);
         raw.join(self.join.clone());
+        raw.allow_native(&self.native).map_err(Failure::bad_input)?;
         let data = match &service.data {
             Some(folder) => folder.clone(),
             None => settings::data_dir(self.data.clone(), &raw, context)?,
@@ -80,7 +96,15 @@ impl Install {
         let text = service.describe(&paths)?;
         files.push(PlannedFile { path: service.file.clone(), text, mode: 0o644 });
         let config = Config::new(raw).map_err(Failure::bad_input)?;
-        Ok(Plan { service, config, program, files })
+        let mut obsolete = None;
+        if let Some((path, text)) = service.native.clone() {
+            if config.projects.iter().any(|project| project.native.is_some()) {
+                files.push(PlannedFile { path, text, mode: 0o644 });
+            } else if path.exists() && files::check_generated(&path).is_ok() {
+                obsolete = Some(path);
+            }
+        }
+        Ok(Plan { service, config, program, files, obsolete })
     }
 
     /// Checks the preconditions before anything is changed.
@@ -121,6 +145,10 @@ fn settings(raw: &RawConfig) -> String {
     // Tables come last, because any later key would belong to them.
     for project in &raw.project {
         lines.push(format!("[[project]]\ninvite = {}", text(&project.invite.to_string())));
+        if let Some(native) = &project.native {
+            let keys: Vec<String> = native.signers.iter().map(|it| text(&it.to_string())).collect();
+            lines.push(format!("[project.native]\nsigners = [{}]", keys.join(", ")));
+        }
     }
     lines.iter().map(|line| format!("{line}\n")).collect()
 }

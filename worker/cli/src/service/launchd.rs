@@ -13,6 +13,7 @@ pub(super) fn user_service(home: &Path, user: u32) -> Result<Service, Failure> {
     let file = home.join("Library/LaunchAgents").join(format!("{LABEL}.plist"));
     let domain = format!("gui/{user}");
     Ok(Service {
+        native: None,
         settings: home.join(".config/manyhands/worker-service.toml"),
         data: None,
         manager_folder: None,

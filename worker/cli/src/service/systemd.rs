@@ -10,6 +10,9 @@ use super::definition::{
 
 /// The system unit. A user unit omits some of its paragraphs.
 const UNIT: &str = include_str!("../../../../deploy/systemd/manyhands-worker.service");
+/// Relaxes the unit as far as native jobs need.
+const NATIVE: &str = include_str!("../../../../deploy/systemd/native.conf");
+
 /// The comment that starts each of the template's system-only paragraphs.
 const SYSTEM_ONLY: &str = "# System service only:";
 /// The paths in the template, which are substituted.
@@ -23,6 +26,7 @@ const INACCESSIBLE: [&str; 5] = ["/home", "/root", "/run/user", "/tmp", "/var/tm
 pub(super) fn system_service() -> Service {
     Service {
         file: Path::new("/etc/systemd/system").join(NAME),
+        native: Some(native_drop_in("/etc/systemd/system".as_ref())),
         settings: SETTINGS.into(),
         data: Some("/var/lib/manyhands-worker".into()),
         manager_folder: Some("/run/systemd/system".into()),
@@ -42,6 +46,7 @@ pub(super) fn user_service(config_home: &Path) -> Result<Service, Failure> {
     let config_home: PathBuf = std::path::absolute(config_home)?;
     Ok(Service {
         file: config_home.join("systemd/user").join(NAME),
+        native: Some(native_drop_in(&config_home.join("systemd/user"))),
         settings: config_home.join("manyhands/worker-service.toml"),
         data: None,
         manager_folder: Some("/run/systemd/system".into()),
@@ -55,6 +60,11 @@ pub(super) fn user_service(config_home: &Path) -> Result<Service, Failure> {
         inaccessible: &[],
         describe: user_unit,
     })
+}
+
+fn native_drop_in(units: &Path) -> (PathBuf, String) {
+    let body = NATIVE.find("[Service]").map_or(NATIVE, |start| &NATIVE[start..]);
+    (units.join(format!("{NAME}.d/native.conf")), format!("# {MARKER}\n{body}"))
 }
 
 fn system_unit(paths: &ServicePaths<'_>) -> Result<String, Failure> {

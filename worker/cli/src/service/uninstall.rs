@@ -30,9 +30,10 @@ impl Uninstall {
         let (stop, reload) =
             if should_stop { (&service.stop[..], &service.reload[..]) } else { (&[][..], &[][..]) };
         let mut removed = vec![service.file.as_path()];
-        if service.settings.exists() && check_generated(&service.settings).is_ok() {
-            removed.push(&service.settings);
-        }
+        let others = [&service.settings].into_iter().chain(service.native.iter().map(|it| &it.0));
+        removed.extend(
+            others.filter(|it| it.exists() && check_generated(it).is_ok()).map(PathBuf::as_path),
+        );
         if self.print {
             return print(stop, &removed, reload, context);
         }

@@ -9,6 +9,7 @@ use manyhands_proto::identity::KeyError;
 use manyhands_sandbox::HostError;
 
 use crate::cache::{CacheError, DownloadError};
+use crate::slots::native::StoreError;
 
 /// Why a job cannot run on this host.
 ///
@@ -20,6 +21,8 @@ pub(in crate::agent) enum JobError {
     /// The prepared module cannot be cached.
     #[error(transparent)]
     Cache(#[from] CacheError),
+    #[error(transparent)]
+    Image(#[from] StoreError),
     /// The job description or manifest is malformed.
     #[error("the coordinator sent an invalid job description: {0}")]
     Description(#[from] WireError),

@@ -13,6 +13,7 @@ use manyhands_sandbox::eviction::IMAGE_EXTENSION;
 use manyhands_sandbox::warm_image_id;
 
 use super::error::JobError;
+use super::image::NativeAllowance;
 use super::prepared::{Prepared, PreparedModules, prepare};
 use crate::agent::compiler::{CompilerHandle, Module, WarmUp};
 use crate::agent::source::BlobSource;
@@ -26,6 +27,7 @@ pub(in crate::agent) struct Toolchain {
     /// Holds prepared modules and memory images.
     pub(in crate::agent) folder: PathBuf,
     pub(in crate::agent) prepared: PreparedModules,
+    pub(in crate::agent) native: Option<Arc<NativeAllowance>>,
 }
 
 /// A module that slots can run.

@@ -30,25 +30,32 @@ impl Processes {
 /// Scans all processes in `/proc`.
 pub(super) fn scan(proc: &Path, worker_pid: u32) -> Processes {
     let mut processes = Processes::default();
-    let mut names = BTreeSet::new();
+    let mut others = Vec::new();
     let mut is_init_visible = false;
     let entries = std::fs::read_dir(proc).into_iter().flatten().take(PROCESSES_MAX);
     for entry in entries.filter_map(Result::ok) {
         let name = entry.file_name();
         let Some(id) = name.to_str().and_then(|name| name.parse::<u32>().ok()) else { continue };
-        let stat = std::fs::read_to_string(entry.path().join("stat")).unwrap_or_default();
+        let stat = read_lossy(&entry.path().join("stat"));
         let Some(process) = Process::parse(&stat) else { continue };
         // Pid 1 is hidden whenever other users' processes are hidden.
         is_init_visible |= id == 1;
         if id == worker_pid {
             processes.worker_usage.ticks += process.ticks + process.child_ticks;
-        } else if process.parent == worker_pid {
-            processes.worker_usage.ticks += process.ticks;
         } else {
-            names.insert(process.name.to_owned());
+            let ticks = process.ticks + process.child_ticks;
+            others.push((id, process.parent, process.name.to_owned(), ticks));
         }
     }
-    processes.names = is_init_visible.then_some(names);
+    // A native unit is a tree of processes.
+    let mut parents = BTreeSet::from([worker_pid]);
+    while !parents.is_empty() {
+        let children: Vec<_> = others.extract_if(.., |it| parents.contains(&it.1)).collect();
+        processes.worker_usage.ticks += children.iter().map(|(.., ticks)| ticks).sum::<u64>();
+        parents = children.into_iter().map(|(id, ..)| id).collect();
+    }
+    let names = others.into_iter().map(|(_, _, name, _)| name);
+    processes.names = is_init_visible.then(|| names.collect());
     processes
 }
 
@@ -57,7 +64,7 @@ pub(super) fn scan(proc: &Path, worker_pid: u32) -> Processes {
 pub(super) struct WorkerUsage {
     /// The total CPU time, in clock ticks.
     pub(super) ticks: u64,
-    /// The total time that each slot has waited for a core, by pid.
+    /// The total time that each process of a slot has waited for a core, by pid.
     pub(super) slot_waits: BTreeMap<u32, Duration>,
 }
 
@@ -68,22 +75,35 @@ pub(super) fn worker_usage(proc: &Path, worker_pid: u32) -> Option<WorkerUsage> 
     let process = Process::parse(&stat)?;
     let mut usage =
         WorkerUsage { ticks: process.ticks + process.child_ticks, slot_waits: BTreeMap::new() };
-    for thread in std::fs::read_dir(worker.join("task")).ok()?.filter_map(Result::ok) {
-        let children = match std::fs::read_to_string(thread.path().join("children")) {
-            Ok(children) => children,
-            // Skip a thread that has just exited. Otherwise, the kernel lacks `children` files.
-            Err(_) if !thread.path().exists() => continue,
-            Err(_) => return None,
-        };
-        for id in children.split_whitespace().filter_map(|id| id.parse::<u32>().ok()) {
-            let slot = proc.join(id.to_string());
-            // A slot that has just exited is counted with the exited children next time.
-            let stat = std::fs::read_to_string(slot.join("stat")).unwrap_or_default();
-            usage.ticks += Process::parse(&stat).map_or(0, |slot| slot.ticks);
-            usage.slot_waits.insert(id, wait_time(&slot));
-        }
+    let mut pending = children(&worker)?;
+    while let Some(id) = pending.pop().filter(|_| usage.slot_waits.len() < PROCESSES_MAX) {
+        let folder = proc.join(id.to_string());
+        // A process that has just exited is counted with its parent's exited children next time.
+        let stat = read_lossy(&folder.join("stat"));
+        usage.ticks += Process::parse(&stat).map_or(0, |it| it.ticks + it.child_ticks);
+        usage.slot_waits.insert(id, wait_time(&folder));
+        pending.extend(children(&folder).unwrap_or_default());
     }
     Some(usage)
+}
+
+/// The ids of a process's children, if the kernel lists them.
+fn children(process: &Path) -> Option<Vec<u32>> {
+    let mut ids = Vec::new();
+    for thread in std::fs::read_dir(process.join("task")).ok()?.filter_map(Result::ok) {
+        match std::fs::read_to_string(thread.path().join("children")) {
+            Ok(text) => ids.extend(text.split_whitespace().filter_map(|id| id.parse::<u32>().ok())),
+            // Skip a thread that has just exited. Otherwise, the kernel lacks `children` files.
+            Err(_) if !thread.path().exists() => {}
+            Err(_) => return None,
+        }
+    }
+    Some(ids)
+}
+
+/// A process's name need not be UTF-8.
+fn read_lossy(path: &Path) -> String {
+    String::from_utf8_lossy(&std::fs::read(path).unwrap_or_default()).into_owned()
 }
 
 /// Returns the time that a process's threads were runnable but not running, or zero if unknown.
@@ -134,13 +154,15 @@ mod tests {
         let proc = folder.path();
         write_process(proc, 10, "manyhands", 1);
         write_process(proc, 20, "manyhands", 10);
+        write_process(proc, 21, "init", 20);
+        write_process(proc, 22, "blender", 21);
         write_process(proc, 30, "a) b (c", 1);
         write_process(proc, 40, "gnome-system-mo", 1);
         std::fs::create_dir(proc.join("self")).unwrap();
         assert_eq!(scan(proc, 10).is_running("a) b (c"), None, "processes may be hidden");
         write_process(proc, 1, "init", 0);
         let processes = scan(proc, 10);
-        assert_eq!(processes.worker_usage.ticks, 10 + 1 + 2 + 3 + 20 + 1);
+        assert_eq!(processes.worker_usage.ticks, 10 + 20 + 21 + 22 + 4 * (1 + 2 + 3));
         let names = ["a) b (c", "gnome-system-monitor", "blender", "manyhands"];
         let running = names.map(|name| processes.is_running(name));
         assert_eq!(running, [true, true, false, false].map(Some));
@@ -153,16 +175,18 @@ mod tests {
         write_process(proc, 10, "manyhands", 1);
         write_process(proc, 20, "slot", 10);
         write_process(proc, 30, "slot", 10);
+        write_process(proc, 31, "R", 30);
         write_process(proc, 40, "other", 1);
         assert_eq!(worker_usage(proc, 10), None, "there are no `children` files");
         write(proc, "10/task/10/children", "20 30 ");
         write(proc, "10/task/11/children", "50 ");
+        write(proc, "30/task/30/children", "31 ");
         write(proc, "20/task/20/schedstat", "900 7 3\n");
         write(proc, "20/task/21/schedstat", "900 2000 3\n");
         let usage = worker_usage(proc, 10).unwrap();
         assert_eq!(usage.ticks, scan(proc, 10).worker_usage.ticks);
         let slot_waits =
-            [(20, 2_007), (30, 0), (50, 0)].map(|(id, ns)| (id, Duration::from_nanos(ns)));
+            [(20, 2_007), (30, 0), (31, 0), (50, 0)].map(|(id, ns)| (id, Duration::from_nanos(ns)));
         assert_eq!(usage.slot_waits, slot_waits.into());
     }
 

@@ -3,6 +3,7 @@
 mod files;
 mod mount;
 mod plan;
+mod unit;
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -11,6 +12,7 @@ use manyhands_os::advice;
 use nix::unistd::{AccessFlags, access};
 
 use self::plan::CgroupState;
+pub(in crate::slots) use self::unit::UnitCgroup;
 use super::types::{CgroupError, CgroupLimits, DelegatedCgroup};
 
 /// Lists a cgroup's processes. Writing a process id moves that process and all its threads there.
@@ -69,16 +71,29 @@ impl WorkerCgroups {
         &self.slots
     }
 
-    /// Applies as many limits as possible, since each is useful without the others.
-    fn apply_limits(&mut self, parent: &DelegatedCgroup, limits: CgroupLimits) {
-        let control = self.parent.join(SUBTREE_CONTROL);
-        let enabled = fs::read_to_string(&control).unwrap_or_default();
-        for controller in plan::controllers_to_enable(limits, &parent.controllers, &enabled) {
-            match files::write(&control, &format!("+{controller}")) {
+    /// Enables the controllers that the cgroups of native units need.
+    pub(crate) fn prepare_for_units(&mut self) {
+        let [available, enabled] = ["cgroup.controllers", SUBTREE_CONTROL].map(|it| self.read(it));
+        self.enable(plan::unit_controllers(&available, &enabled));
+    }
+
+    fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.parent.join(name)).unwrap_or_default()
+    }
+
+    fn enable(&mut self, controllers: Vec<&'static str>) {
+        for controller in controllers {
+            match files::write(&self.parent.join(SUBTREE_CONTROL), &format!("+{controller}")) {
                 Ok(()) => self.enabled.push(controller),
                 Err(error) => tracing::warn!(controller, %error, "cannot enable cgroup controller"),
             }
         }
+    }
+
+    /// Applies as many limits as possible, since each is useful without the others.
+    fn apply_limits(&mut self, parent: &DelegatedCgroup, limits: CgroupLimits) {
+        let enabled = self.read(SUBTREE_CONTROL);
+        self.enable(plan::controllers_to_enable(limits, &parent.controllers, &enabled));
         for (file, text) in plan::settings(limits, &files::list(&self.slots)) {
             if let Err(error) = files::write(&self.slots.join(file), &text) {
                 tracing::warn!(file, text, %error, "cannot configure the cgroup for programs");
@@ -89,6 +104,7 @@ impl WorkerCgroups {
 
 impl Drop for WorkerCgroups {
     fn drop(&mut self) {
+        files::remove_units(&self.slots);
         files::kill_and_remove(&self.slots);
         for controller in &self.enabled {
             drop(files::write(&self.parent.join(SUBTREE_CONTROL), &format!("-{controller}")));

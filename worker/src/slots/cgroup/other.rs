@@ -14,6 +14,10 @@ impl WorkerCgroups {
         Err(CgroupError::NoTree)
     }
 
+    pub(crate) fn prepare_for_units(&mut self) {
+        match *self {}
+    }
+
     /// The folder of the slots' cgroup.
     #[must_use]
     pub fn slots(&self) -> &Path {

@@ -141,9 +141,14 @@ fn block_shutdown_signals() -> io::Result<()> {
 
 /// Called in the slot while it has only one thread, so that later threads inherit the priority.
 pub(in crate::slots) fn lower_priority() -> io::Result<()> {
-    set_idle_class();
     #[cfg(target_os = "linux")]
     crate::slots::autogroup::renice_session(NICE_MAX);
+    lower_thread_priority()
+}
+
+/// On Linux, this affects only the calling thread and what it starts.
+pub(in crate::slots) fn lower_thread_priority() -> io::Result<()> {
+    set_idle_class();
     Ok(rustix::process::setpriority_process(None, NICE_MAX)?)
 }
 

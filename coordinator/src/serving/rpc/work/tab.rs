@@ -84,6 +84,7 @@ impl Tab {
             os: BROWSER_OS.to_owned(),
             applies_raised_limits: false,
             supports_confidential: false,
+            native: None,
             ..declared
         };
         let enrol = Enrol {

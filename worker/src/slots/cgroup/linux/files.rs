@@ -35,10 +35,19 @@ pub(super) fn remove_stale(parent: &Path) {
     for pid in pids {
         let [worker, slots] = plan::names(pid).map(|name| parent.join(name));
         if !is_populated(&worker) {
+            remove_units(&slots);
             kill_and_remove(&slots);
             remove(&worker);
         }
     }
+}
+
+/// Kills and removes the cgroups of the native units that belong to a slots' cgroup.
+pub(super) fn remove_units(slots: &Path) {
+    let Some((parent, name)) = slots.parent().zip(slots.file_name()) else { return };
+    let prefix = plan::unit_prefix(&name.to_string_lossy());
+    let units = list(parent).into_iter().filter(|name| name.starts_with(&prefix));
+    units.for_each(|name| kill_and_remove(&parent.join(name)));
 }
 
 /// Kills all processes in a cgroup and removes it.

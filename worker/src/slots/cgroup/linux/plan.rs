@@ -12,6 +12,9 @@ const CONTROLLERS: [&str; 3] = ["cpu", "memory", "io"];
 /// The minimum weight, which is also the value that turns on `cpu.idle`.
 const MINIMUM: &str = "1";
 
+/// The memory of a container's init, and the kernel's memory for its processes.
+const UNIT_OVERHEAD_BYTES: u64 = 64 << 20;
+
 /// Name prefixes of the child cgroups. The worker's pid follows, since workers can share a parent.
 const PREFIXES: [&str; 2] = ["manyhands-worker-", "manyhands-slots-"];
 
@@ -81,6 +84,33 @@ pub(super) fn settings(
         ("memory.high", limits.memory_bytes.to_string()),
     ];
     settings.into_iter().filter(|(file, _)| files.contains(*file)).collect()
+}
+
+/// Returns the controllers for native units that are available but not yet enabled.
+pub(super) fn unit_controllers(available: &str, enabled: &str) -> Vec<&'static str> {
+    let has = |list: &str, name: &str| list.split_whitespace().any(|other| other == name);
+    ["memory", "pids"].into_iter().filter(|it| has(available, it) && !has(enabled, it)).collect()
+}
+
+/// Returns the values to write to a native unit's cgroup, skipping settings that `files` lacks.
+pub(super) fn unit_settings(
+    limits: CgroupLimits,
+    tasks_max: u64,
+    files: &BTreeSet<String>,
+) -> Vec<(&'static str, String)> {
+    let hard = [
+        ("memory.max", limits.memory_bytes.saturating_add(UNIT_OVERHEAD_BYTES).to_string()),
+        // Otherwise a script might go on without the process that was killed.
+        ("memory.oom.group", "1".to_owned()),
+        ("pids.max", tasks_max.to_string()),
+    ];
+    let weights = settings(limits, files).into_iter().filter(|(file, _)| *file != "memory.high");
+    weights.chain(hard).filter(|(file, _)| files.contains(*file)).collect()
+}
+
+/// The start of the names of native units' cgroups, which are siblings of the slots' cgroup.
+pub(super) fn unit_prefix(slots: &str) -> String {
+    format!("{slots}-unit-")
 }
 
 /// Returns the names of the worker's cgroup and of its slots' cgroup.
@@ -159,6 +189,22 @@ mod tests {
         let expected = [("cpu.idle", "1"), ("io.weight", "1"), ("memory.high", &memory)];
         assert_eq!(actual, expected.map(|(file, text)| (file, text.to_owned())));
         assert_eq!(settings(limits(Priority::Inherited), &files(&all)), []);
+    }
+
+    #[test]
+    fn native_unit_has_hard_limits_at_any_priority() {
+        let all = files(&["cpu.idle", "memory.high", "memory.max", "memory.oom.group", "pids.max"]);
+        let memory = ((5_u64 << 30) + UNIT_OVERHEAD_BYTES).to_string();
+        let expected = [
+            ("cpu.idle", "1"),
+            ("memory.max", &memory),
+            ("memory.oom.group", "1"),
+            ("pids.max", "9"),
+        ];
+        let expected = expected.map(|(file, text)| (file, text.to_owned()));
+        assert_eq!(unit_settings(limits(Priority::Lowest), 9, &all), expected);
+        assert_eq!(unit_settings(limits(Priority::Inherited), 9, &all), expected[1..]);
+        assert_eq!(unit_controllers("cpu memory pids\n", "memory\n"), ["pids"]);
     }
 
     #[test]
