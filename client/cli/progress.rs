@@ -30,6 +30,8 @@ pub(crate) struct Progress {
     ended_max: u64,
     /// The warnings that have already been shown.
     warnings: Vec<String>,
+    /// Whether standard output is for other text.
+    uses_stderr: bool,
 }
 
 impl Progress {
@@ -38,7 +40,30 @@ impl Progress {
         let bar = screen.add(ProgressBar::no_length().with_style(bar_style(terminal)));
         let status = screen.add(ProgressBar::no_length().with_style(line_style()));
         let (stages, last_logged, ended_max, warnings) = Default::default();
-        Self { terminal, screen, bar, status, stages, last_logged, ended_max, warnings }
+        Self {
+            terminal,
+            screen,
+            bar,
+            status,
+            stages,
+            last_logged,
+            ended_max,
+            warnings,
+            uses_stderr: false,
+        }
+    }
+
+    /// Like [`new`](Self::new), but nothing goes to standard output.
+    pub(crate) fn on_stderr(terminal: Terminal) -> Self {
+        Self { uses_stderr: true, ..Self::new(terminal) }
+    }
+
+    fn line(&self, text: &str) -> Result<(), Failure> {
+        if !self.uses_stderr {
+            return self.terminal.line(text);
+        }
+        self.terminal.note(text);
+        Ok(())
     }
 
     /// Adds a line below the bar, which the caller fills.
@@ -95,7 +120,7 @@ impl Progress {
         if self.terminal.live() {
             return Ok(self.screen.println(render(text))?);
         }
-        self.terminal.line(text)
+        self.line(text)
     }
 
     /// Prints why updates have stopped. The next update is then shown even if nothing has changed.
@@ -123,7 +148,7 @@ impl Progress {
         let stages: Vec<String> = job.stages.iter().map(stage).collect();
         let stages =
             if stages.is_empty() { String::new() } else { format!(" ({})", stages.join(", ")) };
-        self.terminal.line(&format!(
+        self.line(&format!(
             "job {}: {} of {}{stages}, {} in flight{}{}{forecast}",
             job.id,
             units_ended(units),

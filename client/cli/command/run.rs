@@ -22,6 +22,7 @@ use super::watch;
 use crate::context::Context;
 use crate::failure;
 use crate::operator::GridArgs;
+use crate::progress::Progress;
 
 /// Run a Linux command for each of a list of values, on machines that allow your native jobs
 ///
@@ -88,7 +89,8 @@ impl Run {
             return context.terminal.line(&job.to_string());
         }
         context.terminal.note(&format!("submitted job {job}; `manyhands cancel {job}` stops it"));
-        let ended = watch::watch_until_ended(context, &GridArgs::default(), &session, job).await?;
+        let (joined, progress) = (GridArgs::default(), Progress::on_stderr(context.terminal));
+        let ended = watch::show_until_ended(context, &joined, &session, job, progress).await?;
         print_outputs(context, &context.session().await?.0, job).await?;
         if !self.output.is_empty() {
             return Fetch { job, to: self.to, temporary: false }.run(context).await;

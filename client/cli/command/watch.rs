@@ -49,8 +49,18 @@ pub(crate) async fn watch_until_ended(
     session: &Session,
     job: u64,
 ) -> Result<v1::Job, Failure> {
-    let (mut progress, mut session) = (Progress::new(context.terminal), session.clone());
-    let mut outage = Outage::default();
+    show_until_ended(context, grid, session, job, Progress::new(context.terminal)).await
+}
+
+/// Like [`watch_until_ended`], with this display.
+pub(super) async fn show_until_ended(
+    context: &Context,
+    grid: &GridArgs,
+    session: &Session,
+    job: u64,
+    mut progress: Progress,
+) -> Result<v1::Job, Failure> {
+    let (mut session, mut outage) = (session.clone(), Outage::default());
     loop {
         let updates = async {
             let mut states = session.jobs().watch(v1::GetJobRequest { job }).await?.into_inner();
