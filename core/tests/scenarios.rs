@@ -31,6 +31,7 @@ mod lifecycle;
 mod linking;
 mod locality;
 mod machine_limits;
+mod native;
 mod pardon;
 mod queries;
 mod quorum;

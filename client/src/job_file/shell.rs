@@ -183,6 +183,14 @@ mod tests {
         assert_eq!(run("printf '[%s]' {input:*.fq}"), "[in 1][in 2]");
     }
 
+    proptest::proptest! {
+        #[test]
+        fn any_script_without_parameters_is_unchanged(text in r#"[a{}$'"`()\\#<é \n]{0,30}"#) {
+            let template = translate(&text, &axes()).unwrap().template;
+            assert_eq!(Template::parse(&template).unwrap().fill(&BTreeMap::new()), text);
+        }
+    }
+
     #[test]
     fn unsafe_value_in_a_here_document_is_refused() {
         assert!(translate("cat <<E\n{text}\nE", &axes()).unwrap_err().contains("after `<<`"));

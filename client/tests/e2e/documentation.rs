@@ -13,6 +13,7 @@ use crate::process::{Process, stderr, stdout};
 const NEEDS_SERVERS: &str = "it needs servers; `deploy/cluster/check.sh` runs it";
 const NEEDS_RUNTIMES: &str = "it needs our Python runtimes; `.ci/full python` runs it";
 const NEEDS_RELEASE: &str = "it needs a release; `software` and `installing` make some";
+const NEEDS_IMAGE: &str = "it needs a conda image; the tests `native` use `run`";
 const NEEDS_SYSTEMD: &str = "it changes the machine; `new_grid` runs it in a folder";
 
 /// Commands that are not run here, and why.
@@ -92,6 +93,16 @@ const SKIPPED: &[(&str, &str)] = &[
     ),
     ("pip install cargo-zigbuild ziglang", "it needs the network"),
     ("sudo apt install binutils help2man rpm xz-utils zstd minisign", "it changes the machine"),
+    ("manyhands run --hosts lab Rscript boot.R {} ::: 1 2 3", NEEDS_IMAGE),
+    (
+        "manyhands run --hosts lab --output '*.txt' 'zcat {} | sort | uniq -c > {}.txt' \
+         ::: data/*.gz",
+        NEEDS_IMAGE,
+    ),
+    (
+        "manyhands worker install --join INVITE --native KEY",
+        "it changes the machine; `service` runs it without starting anything",
+    ),
     ("manyhands update", NEEDS_RELEASE),
     ("manyhands update --undo", "it needs a release; `updating` makes some"),
     ("deploy/release.sh --key minisign.key", "it builds the program; `deploy/check.sh` packs one"),

@@ -85,3 +85,22 @@ fn unit_file_from_another_source_is_not_changed() {
     assert_eq!(files(home.path()).len(), 1);
     assert_eq!(fs::read_to_string(unit).unwrap(), "[Unit]\n");
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn only_a_service_for_native_jobs_gets_the_drop_in() {
+    let home = tempfile::tempdir().unwrap();
+    let key = manyhands_proto::identity::Identity::from_seed(&[8; 32]).public_key().to_string();
+    let install = ["install", "--join", INVITE, "--no-start", "--yes"];
+    let native = [&install[..], &["--native", &key]].concat();
+    let drop_in = home.path().join("config/systemd/user/manyhands-worker.service.d/native.conf");
+    let settings = || fs::read_to_string(home.path().join("config/manyhands/worker-service.toml"));
+    ok(&run_worker(home.path(), &native));
+    assert!(fs::read_to_string(&drop_in).unwrap().contains("\nRestrictNamespaces=no\n"));
+    assert!(settings().unwrap().contains(&format!("signers = [\"{key}\"]")));
+    ok(&run_worker(home.path(), &install));
+    assert!(!drop_in.exists() && !settings().unwrap().contains(&key));
+    ok(&run_worker(home.path(), &native));
+    ok(&run_worker(home.path(), &["uninstall", "--no-stop"]));
+    assert!(!drop_in.exists());
+}

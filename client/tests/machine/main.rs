@@ -13,6 +13,8 @@ mod consent;
 mod disk;
 #[cfg(target_os = "linux")]
 mod installing;
+#[cfg(target_os = "linux")]
+mod native;
 mod page;
 #[cfg(target_os = "linux")]
 mod proxy;
@@ -36,6 +38,37 @@ fn main() -> std::process::ExitCode {
         installing::full_disk_installs_nothing,
         cgroup::worker_creates_child_cgroups_and_removes_them,
         cgroup::doctor_reports_whether_the_cgroup_is_delegated,
+        native::conda::environment_is_reproducible_and_has_its_own_prefix_and_glibc,
+        native::conda::bootstrap_example_gives_rs_own_interval,
+        native::isolation::unit_reaches_no_listener_of_the_host,
+        native::isolation::unit_sees_no_file_device_variable_or_process_of_the_host,
+        native::isolation::dangerous_system_calls_are_filtered,
+        native::isolation::links_and_special_files_are_not_returned,
+        native::isolation::links_in_an_image_do_not_lead_to_the_host,
+        native::isolation::worker_without_user_namespaces_says_so_and_runs_only_modules,
+        native::isolation::native_jobs_need_their_own_consent,
+        native::jobs::run_prints_each_values_output_in_order,
+        native::jobs::failures_name_their_cause,
+        native::jobs::workflow_mixes_commands_and_modules,
+        native::jobs::image_is_unpacked_once_and_results_are_reused_with_a_seed,
+        native::jobs::quorum_compares_declared_outputs_and_blames_nobody,
+        native::jobs::receipt_says_that_one_result_was_not_checked,
+        native::jobs::check_names_the_outputs_that_differ,
+        native::jobs::default_worker_and_another_scientists_job_do_not_meet,
+        native::lifecycle::no_process_survives_its_unit_a_cancel_or_its_worker,
+        native::lifecycle::all_processes_stop_while_the_machine_is_in_use,
+        native::lifecycle::unit_restarts_after_a_crash_with_a_clean_folder,
+        native::lifecycle::shutdown_never_yields_a_partial_result,
+        native::lifecycle::wide_unit_gets_all_slots_and_never_shares_them,
+        native::limits::memory_is_summed_over_processes_and_retry_raises_it,
+        native::limits::page_cache_and_shared_pages_are_not_counted_twice,
+        native::limits::one_unit_uses_six_gib,
+        native::limits::cpu_time_counts_children_and_sleep,
+        native::limits::scratch_space_is_limited_and_freed,
+        native::limits::outputs_and_tasks_are_limited,
+        native::limits::number_of_files_is_limited,
+        native::limits::libraries_see_the_units_cores,
+        native::limits::image_above_the_hosts_limit_is_refused,
         page::page_updates_live_and_accepts_commands,
         proxy::nginx_passes_on_damage_and_broken_downloads,
         service::without_systemd_nothing_is_installed,

@@ -69,12 +69,9 @@ struct Slowdown {
 impl Estimates {
     /// Records the resources that a host used for a unit.
     pub fn record(&mut self, job: &Job, index: u32, host: HostId, usage: Usage) {
-        // A native unit holds its slots for its wall time, which also stands in for its work count.
-        let is_native = job.requirement.kind.is_native();
-        let run = Span(if is_native { usage.wall_ms } else { usage.cpu_ms });
-        let run = run.min(job.policy.cpu_ms_max);
-        let elapsed = micros(run);
-        let work = if is_native { elapsed } else { Log::new(usage.work) };
+        let usage = comparable(job, usage);
+        let run = Span(usage.cpu_ms).min(job.policy.cpu_ms_max);
+        let (elapsed, work) = (micros(run), Log::new(usage.work));
         let slowdown = self.hosts.get(&host).copied().unwrap_or_default();
         let initial = || JobStats {
             lengths: Lengths::new(&job.shape),
@@ -88,13 +85,14 @@ impl Estimates {
         if self.jobs.len() > JOBS_OPEN_MAX {
             self.jobs.pop_first();
         }
-        if run >= MEASURED_MIN && !is_native {
+        if run >= MEASURED_MIN && !job.requirement.kind.is_native() {
             self.update_slowdown(host, slowdown, error);
         }
     }
 
     /// Adds a report to the job's pace. It counts only after [`record`](Self::record) was called.
     pub(crate) fn record_pace(&mut self, job: &Job, usage: Usage, now: Timestamp) {
+        let usage = comparable(job, usage);
         let cpu_ms = usage.cpu_ms.min(job.policy.cpu_ms_max.0);
         let wall_ms = usage.wall_ms.min(now.since(job.submitted_at).0);
         if let Some(stats) = self.jobs.get_mut(&job.id) {
@@ -161,6 +159,15 @@ impl Estimates {
     pub fn sample_count(&self, job: JobId) -> u32 {
         self.jobs.get(&job).map_or(0, |stats| stats.lengths.sample_count())
     }
+}
+
+/// A native unit holds its slots for its wall time, which also stands in for its work count.
+fn comparable(job: &Job, usage: Usage) -> Usage {
+    if !job.requirement.kind.is_native() {
+        return usage;
+    }
+    let cpu_ms = usage.wall_ms.min(job.policy.cpu_ms_max.0);
+    Usage { cpu_ms, work: cpu_ms.saturating_mul(1_000), ..usage }
 }
 
 fn micros(span: Span) -> Log {

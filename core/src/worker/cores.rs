@@ -106,7 +106,7 @@ impl<K: PartialEq> CoreTable<K> {
 mod tests {
     use super::*;
 
-    fn minute(minutes: u64) -> Timestamp {
+    fn minute(minutes: u32) -> Timestamp {
         Timestamp(0).plus(Span::minutes(minutes))
     }
 

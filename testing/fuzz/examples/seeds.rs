@@ -37,6 +37,7 @@ fn main() -> Result<(), Failure> {
     cluster()?;
     documents()?;
     compiler()?;
+    image()?;
     texts()
 }
 
@@ -427,4 +428,22 @@ fn texts() -> Result<(), Failure> {
         write("texts", name, rule.as_bytes())?;
     }
     Ok(())
+}
+
+/// An archive with each kind of entry, and a long name.
+fn image() -> Result<(), Failure> {
+    use tar::EntryType::{Directory, Link, Regular, Symlink};
+
+    let (mut builder, long) = (tar::Builder::new(Vec::new()), "n".repeat(120));
+    let entries =
+        [(Directory, "bin", ""), (Regular, "bin/a", ""), (Link, "b", "bin/a"), (Symlink, &long, "..")];
+    for (kind, name, target) in entries {
+        let mut header = tar::Header::new_gnu();
+        header.set_entry_type(kind);
+        header.set_mode(0o755);
+        header.set_size(0);
+        header.set_link_name_literal(target)?;
+        builder.append_data(&mut header, name, &[][..])?;
+    }
+    write("image", "entries", &builder.into_inner()?)
 }

@@ -283,3 +283,21 @@ fn fortran(text: &str) {
     }
     corrections::Corrections::find(text, text, true).apply(&mut statements::parse(text));
 }
+
+/// The tar archive in a native job's image. Nothing may appear beside the target folder.
+pub fn image(bytes: &[u8]) {
+    let mut tar = bytes.to_vec();
+    // Otherwise almost every mutation would fail at a header's checksum.
+    for header in tar.chunks_exact_mut(512).filter(|block| block[257..262] == *b"ustar") {
+        header[148..156].fill(b' ');
+        let sum: u32 = header.iter().map(|byte| u32::from(*byte)).sum();
+        header[148..155].copy_from_slice(format!("{sum:06o}\0").as_bytes());
+    }
+    let size = [[0x50, 0x2A, 0x4D, 0x18, 8, 0, 0, 0], (1_u64 << 20).to_le_bytes()].concat();
+    let image = [size, zstd::encode_all(&tar[..], 1).expect("compression works")].concat();
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    if let Err(error) = manyhands_image::unpack(&image[..], &folder.path().join("root")) {
+        assert_eq!(error.kind(), std::io::ErrorKind::InvalidData, "{error}");
+    }
+    assert_eq!(folder.path().read_dir().expect("a folder").count(), 1);
+}

@@ -198,7 +198,7 @@ impl Agent {
                 Completion::Login(link) => {
                     self.io.send(Envelope::new("login", 0, &link.unwrap_or_default(), Vec::new()));
                 }
-                Completion::Totals(host) => self.status.set_totals(host),
+                Completion::Totals(host) => self.status.set_totals(host.map(|it| *it)),
             }
         }
         has_finished

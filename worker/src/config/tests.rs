@@ -8,6 +8,7 @@ use manyhands_core::swarm::UploadLimit;
 use manyhands_core::worker::energy::Power;
 use manyhands_core::worker::governor::defaults::DEFAULT_RULES;
 use manyhands_core::worker::governor::limits::Cores;
+use manyhands_proto::identity::Identity;
 
 use super::*;
 use crate::probe;
@@ -48,7 +49,12 @@ fn every_key_is_parsed() {
         [page]\nlisten = \"127.0.0.1:7655\"\n\
         [peers]\nmode = \"full\"\nlisten = \"0.0.0.0:7655\"\nupload_max = \"1 MiB\"\n";
     let config = resolve(text).unwrap();
-    let project = ProjectConfig { invite: INVITE.parse().unwrap(), share: 1, name: String::new() };
+    let project = ProjectConfig {
+        invite: INVITE.parse().unwrap(),
+        share: 1,
+        name: String::new(),
+        native: None,
+    };
     let expected = Config {
         projects: vec![project],
         is_exclusive: true,
@@ -67,6 +73,7 @@ fn every_key_is_parsed() {
         owner: config.owner.clone(),
         always: true, // compute even while the machine is in use
         memory_bytes: config.memory_bytes,
+        native_memory_bytes: config.native_memory_bytes,
         core_power: Power::watts(9),
         page: Some("127.0.0.1:7655".parse().unwrap()),
         settings: "d/settings.toml".into(),
@@ -221,4 +228,21 @@ fn out_of_range_values_are_rejected() {
 fn invite_is_required() {
     let error = Config::new(RawConfig::default()).unwrap_err();
     assert!(matches!(error, ConfigError::Missing { key: "invite", .. }));
+}
+
+#[test]
+fn native_jobs_need_a_scientists_key_in_the_projects_own_table() {
+    let [coordinator, scientist] = [1, 2].map(|seed| Identity::from_seed(&[seed; 32]).public_key());
+    let project =
+        format!("[[project]]\ninvite = 'manyhands://grid.example.org:7654/#{coordinator}'\n");
+    let native = |table: &str| {
+        let raw: RawConfig = toml::from_str(&format!("data_dir = 'a'\n{project}{table}")).unwrap();
+        Config::new(raw).map(|mut config| config.projects.remove(0).native)
+    };
+    let listing = |key| format!("[project.native]\nsigners = [' {key}']");
+    assert_eq!(native("").unwrap(), None);
+    assert_eq!(native("[project.native]\nsigners = []").unwrap(), None);
+    assert_eq!(native(&listing(scientist)).unwrap().unwrap().signers, [scientist]);
+    let error = native(&listing(coordinator)).unwrap_err().to_string();
+    assert!(error.contains("not the coordinator's"), "{error}");
 }

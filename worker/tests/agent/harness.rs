@@ -5,6 +5,7 @@ use std::path::Path;
 
 use bytes::Bytes;
 use manyhands_core::base::digest::Digest;
+use manyhands_core::internal::NATIVE_PROFILE;
 use manyhands_core::job::manifest::{AppVersion, Axis, Draft, Manifest, Values};
 use manyhands_core::job::policy::Policy;
 use manyhands_core::job::requirement::Kind;
@@ -190,7 +191,7 @@ impl Job {
             module_bytes: module.len() as u64,
             kind,
             memory_bytes_max,
-            profile: manyhands_prepare::PROFILE,
+            profile: if kind.is_native() { NATIVE_PROFILE } else { manyhands_prepare::PROFILE },
         };
         let draft = Draft {
             name: "a job".to_owned(),

@@ -3,12 +3,16 @@
 
 use bytes::Bytes;
 use manyhands_core::base::digest::Digest;
+use manyhands_core::internal::{Isa, NativeApp};
 use manyhands_core::job::requirement::Kind;
+use manyhands_proto::identity::Identity;
 use manyhands_proto::v1;
 use manyhands_proto::v1::coordinator_message::Message as Out;
 use manyhands_proto::v1::report::Outcome;
+use manyhands_worker::internal::NativeSettings;
 
-use super::harness::{HELLO, Harness, Job, LOOP, host_error, lease, replica};
+use super::coordinator::Coordinator;
+use super::harness::{HELLO, Harness, Job, LOOP, Worker, host_error, lease, one_slot, replica};
 
 /// Leases a unit of `job`, and returns the resulting host error.
 async fn refusal(job: Job, unit: u32) -> String {
@@ -30,6 +34,39 @@ async fn manifest_without_its_submitters_signature_is_not_run() {
     signature[5] ^= 1;
     job.leased.signature = signature.into();
     assert_contains(&refusal(job, 0).await, "is not signed by its submitter");
+}
+
+fn native_job() -> Job {
+    let isa = Isa::from_name(std::env::consts::ARCH).unwrap_or(Isa::X86_64);
+    Job::with_kind(HELLO, Kind::Native(NativeApp { cores: 1, isa, is_pinned: true }))
+}
+
+#[tokio::test]
+async fn default_worker_refuses_a_native_job() {
+    assert_contains(&refusal(native_job(), 0).await, "has not opted in");
+}
+
+#[tokio::test]
+async fn native_job_runs_only_with_the_signature_of_a_listed_key() {
+    let listed = Identity::from_seed(&[8; 32]).public_key();
+    let mut forged = native_job();
+    forged.leased.submitter = Bytes::copy_from_slice(listed.as_bytes());
+    for job in [native_job(), forged] {
+        let (dir, mut coordinator) = (tempfile::tempdir().unwrap(), Coordinator::start().await);
+        let mut config = one_slot(dir.path(), &coordinator.invite());
+        let native =
+            NativeSettings { signers: vec![listed], scratch_bytes: 1 << 30, image_bytes: 1 << 30 };
+        config.projects[0].native = Some(native);
+        let _worker = Worker::with(config);
+        let mut stream = coordinator.accept().await;
+        job.put(&coordinator);
+        stream.send(job.leases([0])).await;
+        let message = host_error(stream.report().await);
+        // The last is for a machine that cannot isolate native programs.
+        let causes =
+            ["do not list its scientist's key", "not signed by its", "lacks the isolation"];
+        assert!(causes.iter().any(|cause| message.contains(cause)), "{message}");
+    }
 }
 
 #[tokio::test]

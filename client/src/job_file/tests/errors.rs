@@ -212,3 +212,19 @@ fn restrictions_cannot_be_dropped_by_omission() {
     check(&folder, "confidential = true\npublic.title = 'x'", 3, "cannot have a [public] table");
     check(&folder, "hosts = 'lab*'", 3, "a group's name");
 }
+
+#[test]
+fn keys_of_native_jobs_and_of_modules_do_not_mix() {
+    let folder = Folder::new();
+    check(&folder, "cores = 2", 3, "`cores` needs `command`");
+    check(&folder, "image = 'environment.yml'", 3, "`image` needs `command`");
+    check(&folder, "command = 'true'", 2, "`module` cannot be used with `command`");
+    for (line, expected) in [
+        ("args = ['1']", "put the arguments into `command`"),
+        ("confidence = '99 %'", "honest hosts may get different native results"),
+    ] {
+        let error = folder.text(&format!("name = 'j'\ncommand = 'true'\n{line}")).unwrap_err();
+        assert_eq!(error.place.line, Some(3), "{error}");
+        assert!(error.to_string().contains(expected), "{error}");
+    }
+}

@@ -349,6 +349,13 @@ fn tally(numbers: &[u32]) -> Result<Tally, StoreError> {
     Ok(Tally { leased, compared, valid, invalid, reopened })
 }
 
+fn kind(is_step: bool, native: Option<v1::NativeApp>) -> Result<Kind, StoreError> {
+    match native {
+        Some(app) => app.try_into().map(Kind::Native).map_err(|error| corrupt("native", error)),
+        None => Ok(if is_step { Kind::Step } else { Kind::Command }),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use manyhands_core::trust::Confidence;
@@ -370,12 +377,5 @@ mod tests {
         assert_eq!(v1::Policy::from(policy).encode_to_vec(), STORED);
         let read = v1::Policy::decode(&STORED[..]).unwrap();
         assert_eq!(Policy::try_from(read).unwrap(), policy);
-    }
-}
-
-fn kind(is_step: bool, native: Option<v1::NativeApp>) -> Result<Kind, StoreError> {
-    match native {
-        Some(app) => app.try_into().map(Kind::Native).map_err(|error| corrupt("native", error)),
-        None => Ok(if is_step { Kind::Step } else { Kind::Command }),
     }
 }

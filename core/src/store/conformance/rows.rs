@@ -25,6 +25,7 @@ use crate::host::volunteer::Volunteer;
 use crate::host::{Counters, Decided, Host, HostState, Reopening};
 use crate::internal::{AdminRole, CheckKind, TrustRecord};
 use crate::job::file_axis::FileAxis;
+use crate::job::native::{Isa, NativeApp, NativeOffer};
 use crate::job::order::Order;
 use crate::job::policy::Policy;
 use crate::job::raised_limits::RaisedLimits;
@@ -105,15 +106,31 @@ pub fn job(id: u64) -> Job {
     }
 }
 
+fn native_offer() -> NativeOffer {
+    NativeOffer {
+        signers: BTreeSet::from([key(1_000), key(1_001)]),
+        cores: 1_024,
+        memory_bytes: 1 << 40,
+        isa: Isa::Aarch64,
+        has_pinned_level: true,
+    }
+}
+
 /// A job in each state.
 #[must_use]
 pub fn jobs() -> Vec<Job> {
     let ended_at = Some(Timestamp(1_700_000_000_999));
     let command = Requirement { kind: Kind::Command, memory_bytes_max: 1, profile: 0 };
+    let app = NativeApp { cores: 1_024, isa: Isa::Aarch64, is_pinned: true };
+    let native = Requirement { kind: Kind::Native(app), memory_bytes_max: 1 << 40, profile: 8 };
     vec![
         job(1),
         Job { state: JobState::Cancelling { next: 77 }, requirement: command, ..job(2) },
-        Job { state: JobState::Retrying { next: 5, raised: RAISED }, ..job(6) },
+        Job {
+            state: JobState::Retrying { next: 5, raised: RAISED },
+            requirement: native,
+            ..job(6)
+        },
         Job { state: JobState::Cancelled, ended_at, ..job(3) },
         Job { state: JobState::Finished, ended_at, submitter: key(1_001), ..job(4) },
         job_with_confidence(5),
@@ -319,7 +336,7 @@ pub fn host(id: u64, deadlines: &[u64]) -> Host {
         nickname: format!("höst-{id}"),
         capabilities: Arc::new(Capabilities {
             supports_confidential: false,
-            native: None,
+            native: (id % 2 == 1).then(|| Box::new(native_offer())),
             slots: u16::MAX,
             memory_bytes: 1 << 36,
             profiles: BTreeSet::from([1, 70_000]),

@@ -9,6 +9,7 @@ use manyhands_core::base::id::{JobId, ReplicaId};
 use manyhands_core::base::key::{Key, Signature};
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::host::lease::Replay;
+use manyhands_core::internal::{CORES_MAX, Isa, NativeOffer};
 use manyhands_core::job::manifest::{
     AppVersion, Artefact, Axis, Draft, Input, Manifest, Source, Table, Values,
 };
@@ -145,7 +146,7 @@ pub(super) fn capabilities() -> impl Strategy<Value = Capabilities> {
     (1_u16.., any::<u64>(), btree_set(any::<u32>(), 0..5), "[a-z0-9_]{1,8}", "[a-z]{1,8}").prop_map(
         |(slots, memory_bytes, profiles, isa, os)| Capabilities {
             supports_confidential: slots % 2 == 0,
-            native: None,
+            native: (slots % 3 == 0).then(|| Box::new(native_offer(slots, memory_bytes))),
             slots,
             memory_bytes,
             profiles,
@@ -155,6 +156,16 @@ pub(super) fn capabilities() -> impl Strategy<Value = Capabilities> {
             applies_raised_limits: slots % 2 == 0,
         },
     )
+}
+
+fn native_offer(seed: u16, memory_bytes: u64) -> NativeOffer {
+    NativeOffer {
+        signers: [Key([1; 32]), Key([seed.to_le_bytes()[0]; 32])].into(),
+        cores: seed % CORES_MAX + 1,
+        memory_bytes,
+        isa: if seed.is_multiple_of(2) { Isa::X86_64 } else { Isa::Aarch64 },
+        has_pinned_level: seed.is_multiple_of(5),
+    }
 }
 
 fn checkpoint() -> impl Strategy<Value = CheckpointRef> {

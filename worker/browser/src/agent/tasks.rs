@@ -23,7 +23,7 @@ pub(super) enum Completion {
     Recovered(Recovered<Browser>),
     Task(TaskId, TaskResult),
     /// The coordinator's record of this host, with its totals.
-    Totals(Option<v1::Host>),
+    Totals(Option<Box<v1::Host>>),
     /// A link that signs this tab in to the site.
     Login(Option<String>),
 }
@@ -66,7 +66,8 @@ impl Tasks {
         let io = Rc::clone(&self.io);
         let fetch = async move {
             let reply = io.call(v1::tab_call::Request::Kept(v1::KeptRequest {})).await;
-            Completion::Totals(reply.ok().and_then(|bytes| v1::KeptReply::decode(bytes).ok()?.host))
+            let host = reply.ok().and_then(|bytes| v1::KeptReply::decode(bytes).ok()?.host);
+            Completion::Totals(host.map(Box::new))
         };
         self.running.push((None, Box::pin(fetch)));
     }

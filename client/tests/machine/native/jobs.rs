@@ -1,0 +1,134 @@
+//! Sweeps, workflows, reuse, quorums and `check` work with native programs.
+
+use std::fs;
+
+use super::{HEADER, Lab, text_of};
+use crate::grid::{JobNumber, files};
+use crate::process::{assert_fails, stderr, stdout};
+
+pub(crate) fn run_prints_each_values_output_in_order() -> Result<(), String> {
+    let lab = Lab::start()?;
+    let run = ["run", "--hosts", "lab", "--image", "root"];
+    let values = ["plain", "two words", "it's", "$(echo no); \"x\" {1} *", "é"];
+    let printed = lab.succeed(&[&run[..], &["echo [{}] \"[{}]\" '[{}]'", ":::"], &values].concat());
+    assert_eq!(printed, values.map(|it| format!("[{it}] [{it}] [{it}]\n")).concat());
+    fs::write(lab.path("a.txt"), "b\na\n").unwrap();
+    fs::write(lab.path("b.txt"), "d\nc\n").unwrap();
+    let sorted = lab.succeed(&[&run[..], &["sort", "{}", ":::", "a.txt", "b.txt"]].concat());
+    assert_eq!(sorted, "a\nb\nc\nd\n");
+    let output = lab.command(&[&run[..], &["echo {}; test {} = 1", ":::", "1", "2"]].concat());
+    assert_fails(&output, 1, "exited with code 1");
+    assert_eq!(stdout(&output), "1\n");
+    Ok(())
+}
+
+pub(crate) fn failures_name_their_cause() -> Result<(), String> {
+    let lab = Lab::start()?;
+    lab.fails_with("echo no such model >&2; exit 3", "", "code 3; standard error: no such model");
+    lab.fails_with("cat missing | sort; echo wrong", "", "missing: No such file");
+    lab.fails_with("echo $(Rscript -e 1)", "", "Rscript: command not found");
+    lab.fails_with("probe wait > a & echo left", "outputs = ['a']", "still being written");
+    lab.fails_with("echo 1 > b", "outputs = ['a']", "`a`");
+    Ok(())
+}
+
+pub(crate) fn workflow_mixes_commands_and_modules() -> Result<(), String> {
+    let lab = Lab::start()?;
+    let module = concat!(env!("CARGO_MANIFEST_DIR"), "/../tasks/wasm/mersenne.wasm");
+    let job = lab.submit_file(&format!(
+        "{HEADER}[[stage]]\nname = 'test'\nmodule = {module:?}\nargs = ['{{p}}']\n\
+         memory = '64 MiB'\nquorum.size = 1\noutputs = ['result.txt']\n\
+         axis = [{{ name = 'p', values = [11, 13] }}]\n\
+         [[stage]]\nname = 'count'\ncommand = 'cat {{input:test}} | wc -l > lines.txt'\n\
+         outputs = ['lines.txt']\ninput = [{{ stage = 'test', gather = true }}]"
+    ));
+    let results = lab.finish(job);
+    let tests = results.iter().filter(|(name, _)| name.ends_with("result.txt"));
+    let lines: usize = tests.map(|(_, text)| String::from_utf8_lossy(text).lines().count()).sum();
+    assert_eq!(text_of(&lab.finish(JobNumber(job.0 + 1)), "lines.txt"), format!("{lines}\n"));
+    Ok(())
+}
+
+pub(crate) fn image_is_unpacked_once_and_results_are_reused_with_a_seed() -> Result<(), String> {
+    let mut lab = Lab::start()?;
+    let first_output = |lab: &Lab, end: u32, seed: &str| {
+        let keys = format!("{seed}axis = [{{ name = 'n', range = {{ start = 1, end = {end} }} }}]");
+        let results = lab.finish(lab.submit_script("cat /proc/sys/kernel/random/uuid", &keys));
+        results.into_iter().find(|(name, _)| name.ends_with("stdout")).unwrap().1
+    };
+    assert_ne!(first_output(&lab, 1, ""), first_output(&lab, 2, ""));
+    let unpacked = files(&lab.path("ada/native-jobs/images"));
+    let shells: Vec<&String> = unpacked.keys().filter(|it| it.ends_with("bin/bash")).collect();
+    let [shell] = shells[..] else { panic!("{shells:?}") };
+    let shell = lab.path("ada/native-jobs/images").join(shell);
+    let inode = || std::os::unix::fs::MetadataExt::ino(&shell.metadata().unwrap());
+    let (_open, before) = (fs::File::open(&shell), inode());
+    lab.stop_worker("ada");
+    lab.restart_worker("ada");
+    assert_eq!(first_output(&lab, 1, "seed = 1\n"), first_output(&lab, 2, "seed = 1\n"));
+    assert_eq!(inode(), before);
+    Ok(())
+}
+
+pub(crate) fn quorum_compares_declared_outputs_and_blames_nobody() -> Result<(), String> {
+    let mut lab = Lab::start()?;
+    lab.add("bob", "always = true", "");
+    let script = "echo 42 > same.txt; cat /proc/sys/kernel/random/uuid > log.txt; cat log.txt";
+    let job = lab.submit_script(script, "quorum.size = 2\noutputs = ['same.txt']");
+    assert_eq!(text_of(&lab.finish(job), "same.txt"), "42\n");
+    let receipt = lab.ok(&["receipt", &job.0.to_string()]);
+    assert!(receipt.contains("only its declared outputs were compared"), "{receipt}");
+    assert_eq!(lab.paid(job), 0);
+    let keys =
+        "quorum.size = 2\noutputs = ['*.txt']\naxis = [{ name = 'n', values = [1, 2, 3, 4] }]";
+    lab.fails_with(script, keys, "differ in `out/log.txt`;");
+    for name in ["ada", "bob"] {
+        let host = lab.host(name);
+        assert_eq!((&host["state"], &host["invalid"]), (&"active".into(), &0.into()), "{host}");
+    }
+    Ok(())
+}
+
+pub(crate) fn receipt_says_that_one_result_was_not_checked() -> Result<(), String> {
+    let lab = Lab::start()?;
+    let job = lab.submit_script("probe fork spin 500 | cat", "");
+    let unit = lab.ended(job).remove(0);
+    assert!(unit["cpu_ms"].as_u64().unwrap() >= 1_000, "both processes count: {unit}");
+    let receipt = lab.ok(&["receipt", &job.0.to_string()]);
+    assert!(receipt.contains("no second host repeated it"), "{receipt}");
+    Ok(())
+}
+
+pub(crate) fn check_names_the_outputs_that_differ() -> Result<(), String> {
+    let lab = Lab::empty()?;
+    let check = |outputs: &str| {
+        let command = "command = 'echo 42 > same.txt; cat /proc/sys/kernel/random/uuid > log.txt'";
+        let text = format!("{HEADER}{command}\nquorum.size = 2\noutputs = ['{outputs}']");
+        fs::write(lab.path("job.toml"), text).unwrap();
+        lab.command(&["check", "job.toml"])
+    };
+    let output = check("same.txt");
+    assert!(output.status.success(), "{output:?}");
+    let output = check("*.txt");
+    let text = stdout(&output) + &stderr(&output);
+    assert!(!output.status.success() && text.contains("log.txt"), "{text}");
+    Ok(())
+}
+
+pub(crate) fn default_worker_and_another_scientists_job_do_not_meet() -> Result<(), String> {
+    let mut lab = Lab::start()?;
+    let invite = lab.invite(&["--group", "lab"]);
+    lab.start_worker("bob", &invite, "always = true").wait_for(|it| it.starts_with("connected"));
+    let profile = ["--profile", &lab.text("other")].map(str::to_owned);
+    let as_other = |args: &[&str]| lab.succeed(&[&[&*profile[0], &profile[1]], args].concat());
+    as_other(&["join", &lab.invite(&["--role", "scientist"])]);
+    fs::write(lab.path("other.toml"), format!("{HEADER}command = 'echo ran'")).unwrap();
+    as_other(&["submit", "other.toml"]);
+    let own = lab.submit_script("echo ran", "axis = [{ name = 'n', values = [1, 2, 3, 4] }]");
+    lab.finish(own);
+    lab.finish(lab.submit(&lab.mersenne(127)));
+    assert_eq!(lab.job(JobNumber(1))["counts"]["waiting"], 1);
+    assert!(as_other(&["why", "1"]).contains("native job"));
+    assert!(!lab.path("bob/native-jobs").exists());
+    Ok(())
+}
