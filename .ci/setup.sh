@@ -25,7 +25,7 @@ export RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-Dwarnings__CLIPPY_HACK
 
 python_packages=(astropy attrs hypothesis ipykernel joblib kubernetes-validate lmfit matplotlib
     mpmath mypy nbclient networkx numba numpy pandas pandas-stubs pytest pytest-timeout
-    scikit-learn scipy statsmodels sympy tqdm uv xarray)
+    scikit-learn scipy snakemake statsmodels sympy tqdm uv xarray)
 venv=$(cache_entry python "$(python3 -VV)" "$(date +%Y-%m)" "${python_packages[@]}")
 conda_packages=(actionlint docker-compose seaweedfs)
 conda=$(cache_entry servers "${conda_packages[@]}")
@@ -49,9 +49,9 @@ make_venv() {
 }
 
 install_tools() {
-    local packages=(chromium cmake curl f2c firefox-esr flake8 gfortran haproxy libboinc-app-dev
-        make meson mypy nginx-light ninja-build openssl pebble pgbouncer postgresql shellcheck
-        systemd unzip wasi-libc wget xz-utils {clang,flang,lld,llvm}-22
+    local packages=(bubblewrap chromium cmake curl f2c firefox-esr flake8 gfortran haproxy
+        libboinc-app-dev make meson mypy nginx-light ninja-build openssl pebble pgbouncer postgresql
+        shellcheck systemd unzip wasi-libc wget xz-utils {clang,flang,lld,llvm}-22
         lib{clang-rt,c++,c++abi}-22-dev-wasm32)
     command -v npm >/dev/null || packages+=(nodejs npm)
     apt_install "${packages[@]}"

@@ -54,7 +54,7 @@ case ${1:-} in
 *)
     build
     cd "$package"
-    python3 -m mypy manyhands runtime setup.py
+    python3 -m mypy manyhands runtime setup.py snakemake_executor_plugin_manyhands
     MANYHANDS="$built/manyhands" python3 -m pytest "$@"
     ;;
 esac
