@@ -9,7 +9,7 @@ from typing import Any, Callable, Dict, Optional, Sequence
 
 from ._calls import Call, run_locally
 from ._compare import difference
-from ._source import Bundle, Packer, Program, Setup
+from ._source import Bundle, ImageChoice, Packer, Program, Setup
 
 MEASURABLE_SECONDS = 0.05
 """Shorter calls cannot be measured, because the overhead of a job dominates."""
@@ -52,7 +52,7 @@ def run_check(function: Callable[..., Any], arguments: Sequence[Any], kwargs: Di
               setup: Setup, bundle_of: Callable[[Program, str, Sequence[Call]], Bundle],
               timed: Callable[[Bundle, Call], float], has_checkpoints: bool = False) -> Check:
     """Runs the call with `timed`, on a private grid that is otherwise idle, then locally."""
-    packer = Packer(Program(), function)
+    packer = Packer(setup.new_program(), function)
     remote = Call(packer.pack(arguments, kwargs))
     bundle = bundle_of(packer.program, packer.name, [remote])
     remote.serial = 0
@@ -68,14 +68,19 @@ def run_check(function: Callable[..., Any], arguments: Sequence[Any], kwargs: Di
     local = run_locally(*copies)
     local_seconds = time.process_time() - started
 
-    runtime = bundle.choice.runtime
-    python = f"Python {runtime.version[0]}.{runtime.version[1]} ({runtime.name})"
-    check = Check(packer.name, python, first_difference(local, remote), local_seconds,
+    check = Check(packer.name, runtime_name(bundle), first_difference(local, remote), local_seconds,
                   sandbox_seconds)
     print(check)
-    if sandbox_seconds > LONG_SECONDS and not has_checkpoints:
+    if sandbox_seconds > LONG_SECONDS and not has_checkpoints and setup.image is None:
         print(f"{packer.name}: long calls restart if interrupted; use Grid(checkpoint=True)")
     return check
+
+
+def runtime_name(bundle: Bundle) -> str:
+    if isinstance(bundle.choice, ImageChoice):
+        return bundle.choice.image.name
+    runtime = bundle.choice.runtime
+    return f"Python {runtime.version[0]}.{runtime.version[1]} ({runtime.name})"
 
 
 def first_difference(local: Call, remote: Call) -> Optional[str]:

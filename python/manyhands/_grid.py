@@ -15,6 +15,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Dict, Iterable, List, Mapping
 from typing import Optional, Sequence, Set, Tuple, TypeVar, Union
 
+from . import _image
 from ._arguments import DEPENDENT_JOBS_MAX, futures_of
 from ._batcher import Batcher
 from ._budget import ResultBudget
@@ -25,7 +26,7 @@ from ._hooks import GRIDS
 from ._job_folder import JobOptions
 from ._maps import Results, buffered, ordered
 from ._notices import Warner
-from ._options import check_workers, variables
+from ._options import available_cores, check_workers, variables
 from ._outcomes import Receiver
 from ._private import PrivateGrid
 from ._private import run as run_program
@@ -62,6 +63,9 @@ class Grid(Executor):
     `checkpoint=True`, an interrupted call resumes from a checkpoint, on any machine, instead of
     restarting. `hosts` keeps calls on a group of hosts; `confidential` hides them from others.
 
+    With `image`, such as "environment.yml", calls run natively on its Python and packages, on hosts
+    that allow your native jobs. Each call then has `cores` processors.
+
     `initializer(*initargs)` runs before the calls of each unit. `env` has the environment variables
     that calls see: a mapping, or the names of variables to copy. `inputs` and `outputs` are the
     files that calls read and write: paths, folders or patterns. `max_workers`, `mp_context` and
@@ -89,21 +93,24 @@ class Grid(Executor):
         profile: Optional[str] = None,
         progress: Optional[bool] = None,
         in_process: bool = False,
+        image: Optional[_image.Source] = None,
+        cores: Optional[int] = None,
     ) -> None:
         if timeout is not None and not timeout > 0:
             raise ValueError(f"timeout is {timeout}; it must be greater than zero seconds")
         check_workers(max_workers)
         if initializer is not None and not callable(initializer):
             raise TypeError("initializer must be a callable")
-        self.setup = Setup(initializer, tuple(initargs), variables(env),
-                           Files.parse(inputs, outputs))
+        files = Files.parse(inputs, outputs)
+        self.setup = Setup(initializer, tuple(initargs), variables(env), files,
+                           _image.parse(image, cores, confidence, checkpoint, files))
         self.warner, self._seeds = Warner(), Seeds()
         self._max_workers = max_workers
         self._broken: Optional[BaseException] = None
         self._buffered: "weakref.WeakSet[Any]" = weakref.WeakSet()
         """The maps with a `buffersize` that have calls left to submit."""
         self.options = JobOptions(confidence, quorum, memory, timeout, bool(checkpoint), hosts,
-                                  confidential)
+                                  confidential, cores)
         self.profile = profile or os.environ.get("MANYHANDS_PROFILE") or None
         self._release_profile = self.profile
         """The profile whose grid may offer runtimes. A private grid has none to offer."""
@@ -118,6 +125,8 @@ class Grid(Executor):
         self._closed = False
         if not in_process:
             self.link()
+            if self.setup.image is not None:
+                self.setup.image.build()
         elif initializer is not None:
             initializer(*self.setup.initargs)
         GRIDS.add(self)
@@ -127,11 +136,18 @@ class Grid(Executor):
         """Starts a private grid on this machine, which stops when the object is shut down.
 
         `slots` is the number of concurrent calls. Other options are those of `Grid`, except that
-        `confidence`, `quorum` and `hosts` are ignored, because there is only one host.
+        `confidence`, `quorum` and `hosts` are ignored, because there is only one host. `cores` is
+        reduced to what this machine has.
         """
         slots = options.pop("max_workers", slots or None)
         check_workers(slots)
-        private = PrivateGrid(find_program(), str(cache_folder()), slots)
+        cores, total = options.get("cores"), slots
+        image = _image.parse(options.get("image"), cores, options.get("confidence"), False, Files())
+        if cores is not None:
+            options["cores"] = min(cores, available_cores())
+            total = slots and slots * options["cores"]  # a call takes a slot for each core
+        is_native = image is not None and not options.get("in_process")
+        private = PrivateGrid(find_program(), str(cache_folder()), total, is_native=is_native)
         try:
             options.update(confidence=None, quorum=1, hosts=None)
             grid = cls(**{**options, "max_workers": slots, "profile": private.profile})
@@ -159,7 +175,7 @@ class Grid(Executor):
         self, fn: Callable[..., Any], arguments: Iterable[Tuple[Sequence[Any], Dict[str, Any]]]
     ) -> Tuple[Bundle, List[Call]]:
         """Snapshots the function and its arguments. Later changes do not affect the calls."""
-        packer = Packer(Program(), fn, (self.profile,))
+        packer = Packer(self.setup.new_program(), fn, (self.profile,))
         calls = [Call(packer.pack(*item)) for item in arguments]
         futures = futures_of(calls)
         if futures and self.options.confidence is not None:
@@ -299,8 +315,10 @@ class Grid(Executor):
         checkpoint = self.options.checkpoint
         if self._private is not None and not self._closed and not self._running():
             return run_check(fn, args, kwargs, self.setup, self.bundle, self._timed, checkpoint)
-        limits = {"memory": self.options.memory, "timeout": self.options.timeout}
-        with Grid.local(1, progress=self.progress, checkpoint=checkpoint, **limits) as private:
+        limits = {name: getattr(self.options, name) for name in ("memory", "timeout", "cores")}
+        image = None if self.setup.image is None else self.setup.image.path
+        with Grid.local(1, progress=self.progress, checkpoint=checkpoint, image=image,
+                        **limits) as private:
             private.setup = self.setup
             private._release_profile = self._release_profile
             return run_check(fn, args, kwargs, self.setup, private.bundle, private._timed,

@@ -13,9 +13,10 @@ from typing import Any, Dict, List, Optional, Sequence, Tuple
 from ._added.use import files_of, program_of
 from ._arguments import Locations, file_of, future_inputs
 from ._calls import Call
+from ._image import PYTHON
 from ._parts import inlined, shared
 from ._sizes import Plan
-from ._source import Bundle
+from ._source import Bundle, ImageChoice
 
 PACKAGE = Path(__file__).parent
 
@@ -24,6 +25,8 @@ GENERATED = {
     "manyhands/__init__.py": b"",
 }
 """Generated job inputs: the module that runtimes import, and an empty package `__init__`."""
+
+START_SCRIPT = "_start.py"
 
 NAME_MAX = 100
 
@@ -42,12 +45,17 @@ class JobOptions:
     checkpoint: bool = False
     hosts: Optional[str] = None
     confidential: Optional[bool] = None
+    cores: Optional[int] = None
+
+    def native_replicas(self) -> int:
+        """The number of results that must agree if the job has an image."""
+        return self.quorum or (2 if self.hosts is None else 1)
 
 
-@lru_cache(maxsize=1)
-def sandbox_files() -> List[Tuple[str, Path]]:
-    """The files of this package that run in the sandbox, by their path in a job."""
-    files = [file for name in ("_sandbox", "_values") for file in (PACKAGE / name).rglob("*.py")]
+@lru_cache(maxsize=2)
+def package_files(*folders: str) -> List[Tuple[str, Path]]:
+    """The files in these folders of this package, by their path in a job."""
+    files = [file for name in folders for file in (PACKAGE / name).rglob("*.py")]
     return [(f"manyhands/{file.relative_to(PACKAGE).as_posix()}", file) for file in sorted(files)]
 
 
@@ -69,7 +77,7 @@ def write_inputs(folder: Path, bundle: Bundle, units: Sequence[Sequence[Call]],
         (folder / "calls" / f"{first:0{digits}}-{len(calls)}").write_bytes(pickle.dumps(records, 5))
         first += len(calls)
     contents = {**GENERATED, "program": bundle.header + bundle.state}
-    if bundle.choice.packages:
+    if not isinstance(bundle.choice, ImageChoice) and bundle.choice.packages:
         contents["packages"] = bundle.choice.packages
     contents.update({f"parts/{key}": part.data for key, part in parts.items()})
     inputs = [(name, folder / f"input-{index}") for index, name in enumerate(contents)]
@@ -77,13 +85,17 @@ def write_inputs(folder: Path, bundle: Bundle, units: Sequence[Sequence[Call]],
         path.write_bytes(contents[name])
     files = bundle.files
     inputs += [(target, Path(files.local(name))) for name, target in files.input_paths().items()]
-    return inputs + sandbox_files()
+    return inputs + package_files("_sandbox", "_values")
 
 
 def write(folder: Path, bundle: Bundle, units: Sequence[Sequence[Call]], options: JobOptions,
           plan: Plan, locations: Optional[Locations] = None) -> Path:
     """Writes the job file and its inputs. Returns the job file's path."""
-    inputs = write_inputs(folder, bundle, units, locations) + files_of(bundle.choice.runtime)
+    inputs = write_inputs(folder, bundle, units, locations)
+    if isinstance(bundle.choice, ImageChoice):
+        inputs += [(START_SCRIPT, PACKAGE / "_container/start.py"), *package_files("_container")]
+    else:
+        inputs += files_of(bundle.choice.runtime)
     lines = header_lines(bundle, sum(map(len, units)), options, plan)
     lines += [line for name, file in inputs for line in shared_input(name, file)]
     lines += future_inputs(units, locations) if locations else []
@@ -103,11 +115,8 @@ def header_lines(bundle: Bundle, calls: int, options: JobOptions, plan: Plan) ->
         "name": name,
         # Identical jobs would be merged and share their random numbers, so add a nonce.
         "description": f"{calls} calls of a Python function ({secrets.token_hex(8)})",
-        "module": str(program_of(bundle.choice.runtime, bundle.release_profile)),
         "outputs": ["results"],
-        "profile": 3,
-        "checkpoint": options.checkpoint or None,
-        "memory": options.memory or bundle.choice.runtime.memory,
+        **program_keys(bundle, options),
         "confidence": options.confidence,
         "hosts": options.hosts,
         "confidential": options.confidential,
@@ -116,6 +125,25 @@ def header_lines(bundle: Bundle, calls: int, options: JobOptions, plan: Plan) ->
         "limits.output": "1 GiB",
     }
     return [f"{key} = {to_toml(value)}" for key, value in keys.items() if value is not None]
+
+
+def program_keys(bundle: Bundle, options: JobOptions) -> Dict[str, Any]:
+    """The keys that differ between a WebAssembly runtime and an image."""
+    if isinstance(bundle.choice, ImageChoice):
+        return {
+            "image": bundle.choice.image.path,
+            "command": [PYTHON, "-B", START_SCRIPT, str(options.native_replicas())],
+            "cores": options.cores,
+            "memory": options.memory,
+            # As in a forked pool, all calls order a set in the same way.
+            "env.PYTHONHASHSEED": "0",
+        }
+    return {
+        "module": str(program_of(bundle.choice.runtime, bundle.release_profile)),
+        "profile": 3,
+        "checkpoint": options.checkpoint or None,
+        "memory": options.memory or bundle.choice.runtime.memory,
+    }
 
 
 def to_toml(value: Any) -> str:

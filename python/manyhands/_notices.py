@@ -72,6 +72,14 @@ TEXTS = {
     ),
     "initializer": "the initializer wrote {subject!r}, but only files from calls are sent back",
     "removed": "{name} removed {subject!r} in the sandbox only; the local file still exists",
+    "created": (
+        "several calls of {name} wrote {subject!r} from compiled code or a child process, so each "
+        "replaced it, even if it appended; have each call write its own file"
+    ),
+    "stderr": (
+        "what {name} wrote to standard error was discarded, because replicas must agree and logs "
+        "often have times; see it with grid.check, or use quorum=1 or hosts=GROUP"
+    ),
     "stand-in": "{name} used a module that could not be sent: {subject}",
     "stub": "{name} made a call that the sandbox does not support: {subject}",
     "memory": '{name} ran out of memory in the sandbox; raise the limit, as in memory="2 GiB"',
@@ -142,6 +150,7 @@ class Notices:
         self.name, self.files = name, files
         self.subjects: Dict[str, Set[str]] = {}
         self.incomplete: Dict[Tuple[str, str], bool] = {}
+        self.created: Set[str] = set()
         paths = [Path(os.path.abspath(files.local(name))) for name in files.inputs]
         self.sent = {str(item) for path in paths for item in (path, *path.parents)}
 
@@ -164,7 +173,14 @@ class Notices:
         return TEXTS[kind].format(name=self.name, subject=example)
 
     def is_relevant(self, kind: str, subject: str) -> bool:
-        """Whether the file or variable that the call did not find exists on this machine."""
+        """Whether the file or variable that the call did not find exists on this machine.
+
+        A file whose write mode is unknown matters once a second call has written it.
+        """
+        if kind == "created":
+            is_repeated = subject in self.created
+            self.created.add(subject)
+            return is_repeated
         if kind == "environment":
             return subject in os.environ
         if kind not in ("missing", "listed", "globbed"):

@@ -11,6 +11,12 @@ def check_workers(count: Optional[int]) -> None:
         raise ValueError("max_workers must be greater than 0")
 
 
+def available_cores() -> int:
+    """The number of processors that this process may use."""
+    affinity = getattr(os, "sched_getaffinity", None)
+    return (os.cpu_count() or 1) if affinity is None else len(affinity(0))
+
+
 def variables(env: Union[Mapping[str, str], Iterable[str]]) -> Dict[str, str]:
     """The variables of `env=`. Names that are unset locally are omitted."""
     if isinstance(env, Mapping):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import errno
 import re
 import sys
@@ -16,7 +17,8 @@ from ._owner import Owner
 from ._progress import Progress
 from ._release import DownloadError
 from ._sandbox.files import APPEND, UPDATE
-from ._source import Bundle
+from ._sizes import Timings
+from ._source import Bundle, ImageChoice
 from ._values import decode
 from ._values.untrusted import sanitize
 
@@ -41,6 +43,7 @@ class Receiver:
         self.grid, self.progress, self.classes, self.files = grid, progress, classes, files
         self.is_sample = is_sample
         self.notices = Notices(progress.name, files)
+        self.timings = Timings()
         self.download_errors: Dict[str, DownloadError] = {}
         """By missing module, so that a job's calls do not each repeat a failed download."""
 
@@ -56,6 +59,9 @@ class Receiver:
         `handle_future_error` returns True if a future argument caused a call's loading error.
         """
         if self.is_sample:
+            if bundle is not None and bundle.image is not None:
+                with contextlib.suppress(Exception):  # untrusted data can raise anything
+                    self.timings.add(decode(content))
             for call in calls:
                 call.settle()
             return []
@@ -68,6 +74,7 @@ class Receiver:
             for call in calls:
                 call.settle(error=malformed_result(error))
             return []
+        self.timings.add(outcomes)
         retries = []
         outcomes.reverse()
         for call in calls:
@@ -139,10 +146,12 @@ class Receiver:
         translate_errno(error, outcome["error"].get("errno"))
         if isinstance(error, NameError):
             notes.append(NAME_ERROR)
-        if bundle is not None:
+        if bundle is not None and bundle.image is not None:
+            notes += bundle.image.notes(outcome, error)
+        elif bundle is not None:
             notes += unsent_notes(bundle, outcome["error"])
-        if outcome.get("loading") and bundle is not None:
-            notes += version_notes(bundle, outcome["error"].get("failed_import"))
+            if outcome.get("loading"):
+                notes += version_notes(bundle, outcome["error"].get("failed_import"))
         if notes:
             vars(error)["__notes__"] = [*getattr(error, "__notes__", ()), *notes]
             if sys.version_info < (3, 11) and error.__cause__ is not None:  # notes are not shown
@@ -183,6 +192,7 @@ def version_notes(bundle: Bundle, failed_import: object) -> List[str]:
 
     If an import failed, only the library that it names can be the cause.
     """
+    assert not isinstance(bundle.choice, ImageChoice)
     notes = []
     for name, remote in bundle.choice.runtime.versions.items():
         if isinstance(failed_import, str) and failed_import != name:

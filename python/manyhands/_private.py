@@ -25,14 +25,21 @@ RUNTIME_BYTES_MIN = 1 << 20
 CPU_ATTEMPTS = 5
 JOB_MEMORY_MIB_MAX = 4096
 
+NATIVE_CACHE = "64 GiB"
+"""Admits the largest image."""
+
 
 class PrivateGrid:
-    """A handle to a private grid. Closing it stops the processes and removes their folder."""
+    """A handle to a private grid. Closing it stops the processes and removes their folder.
+
+    With `is_native`, its worker runs the native jobs of its own scientist.
+    """
 
     def __init__(self, program: str, cache: str, slots: Optional[int] = None,
-                 slot_memory: Optional[str] = None) -> None:
-        memory = slot_memory or default_slot_memory()
-        request = json.dumps({"program": program, "cache": cache, "slots": slots, "memory": memory})
+                 slot_memory: Optional[str] = None, is_native: bool = False) -> None:
+        memory = slot_memory or default_slot_memory(is_native)
+        request = json.dumps({"program": program, "cache": cache, "slots": slots, "memory": memory,
+                              "is_native": is_native})
         # Use a new process group: the client may still want its results after Ctrl-C.
         group: Any = {"creationflags": 0x200} if os.name == "nt" else {"start_new_session": True}
         self.process = subprocess.Popen(
@@ -77,7 +84,7 @@ class PrivateGrid:
         self.process.stdout.close()
 
 
-def default_slot_memory() -> str:
+def default_slot_memory(is_native: bool = False) -> str:
     """A slot memory limit that admits every job that fits on this machine.
 
     A slot must also compile the runtime, which can take more memory than the job's limit.
@@ -86,7 +93,7 @@ def default_slot_memory() -> str:
         installed = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") >> 20
     except (AttributeError, OSError, ValueError):  # Windows has no sysconf
         installed = JOB_MEMORY_MIB_MAX
-    return f"{min(installed, JOB_MEMORY_MIB_MAX)} MiB"
+    return f"{installed if is_native else min(installed, JOB_MEMORY_MIB_MAX)} MiB"
 
 
 def tree_cpu_seconds(process: int) -> float:
@@ -157,10 +164,28 @@ def join_as_scientist(program: str, data: str, profile: str) -> None:
     run(program, "--profile", profile, "join", invite)
 
 
-def settings(invite: str, folder: str, slots: Optional[int], memory: str) -> str:
-    """The settings file of an always-on worker without peers. JSON strings are valid TOML."""
+def require_isolation(program: str, folder: str) -> None:
+    """Raises if this machine cannot run native jobs. A worker would only leave them waiting."""
+    command = [program, "worker", "doctor", "--native", "--json", "--data", folder]
+    process = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True,
+                             encoding="utf-8", timeout=START_SECONDS)
+    for finding in json.loads(process.stdout or "[]"):
+        if finding["name"] == "native jobs" and not finding["ok"]:
+            raise RuntimeError(f"`image` needs native jobs, but {finding['detail']}")
+
+
+def settings(invite: str, folder: str, slots: Optional[int], memory: str,
+             signer: Optional[str] = None) -> str:
+    """The settings file of an always-on worker without peers. JSON strings are valid TOML.
+
+    `signer` is the key whose native jobs it runs.
+    """
+    project = [f"invite = {json.dumps(invite)}"]
+    if signer is not None:
+        project = [f"cache_max = {json.dumps(NATIVE_CACHE)}", "[[project]]", *project,
+                   f"native.signers = [{json.dumps(signer)}]",
+                   f"native.images = {json.dumps(NATIVE_CACHE)}"]
     lines = [
-        f"invite = {json.dumps(invite)}",
         f"data_dir = {json.dumps(folder)}",
         'nickname = "this machine"',
         'priority = "inherited"',
@@ -169,7 +194,7 @@ def settings(invite: str, folder: str, slots: Optional[int], memory: str) -> str
         f"slots = {slots or json.dumps('auto')}",
         f"slot_memory = {json.dumps(memory)}",
     ]
-    return "\n".join([*lines, "[peers]", 'mode = "off"', ""])
+    return "\n".join([*lines, *project, "[peers]", 'mode = "off"', ""])
 
 
 def link_module_cache(worker: str, cache: str) -> None:
@@ -240,6 +265,8 @@ def serve(request: Any, folder: str, children: List[Child]) -> None:
     config, worker_dir = os.path.join(folder, "worker.toml"), os.path.join(folder, "worker")
     cache = Path(request["cache"])
     cached = blob_cache(program, cache)
+    if request["is_native"]:
+        require_isolation(program, worker_dir)
     link_module_cache(worker_dir, request["cache"])
     link_runtimes(cached, Path(folder), cache)
     coordinator = ["coordinator", "--data", data, "--listen", "127.0.0.1:0"]
@@ -247,8 +274,9 @@ def serve(request: Any, folder: str, children: List[Child]) -> None:
     children[0].read_line()
     join_as_scientist(program, data, profile)
     invite = run(program, "invite", "--data", data, "--role", "worker")
+    signer = run(program, "--profile", profile, "key") if request["is_native"] else None
     with open(config, "w", encoding="utf-8") as file:
-        file.write(settings(invite, worker_dir, request["slots"], request["memory"]))
+        file.write(settings(invite, worker_dir, request["slots"], request["memory"], signer))
     children.append(Child(program, ["worker", "--yes", "--config", config],
                           os.path.join(folder, "worker.log")))
     children[1].read_line()

@@ -20,7 +20,7 @@ from ._outcomes import Receiver
 from ._owner import Owner
 from ._progress import format_duration
 from ._sizes import MICRO_CREDITS_PER_SECOND, Plan
-from ._source import Bundle, Packet
+from ._source import Bundle, ImageChoice, Packet
 from ._values.untrusted import sanitize
 
 if TYPE_CHECKING:
@@ -217,7 +217,9 @@ class Run(threading.Thread):
 
     def explain_delay(self) -> None:
         """Prints, once per process, that compiling the runtime may delay the first result."""
-        reason = "" if self.bundle is None else self.bundle.choice.runtime.delay_notice
+        if self.bundle is None or isinstance(self.bundle.choice, ImageChoice):
+            return
+        reason = self.bundle.choice.runtime.delay_notice
         if reason and reason not in EXPLAINED:
             EXPLAINED.add(reason)
             self.progress.print(reason, to=sys.stderr)
@@ -285,7 +287,13 @@ class Run(threading.Thread):
             self.retries.setdefault(self.bundle, []).extend(remaining)
         else:
             for call in remaining:
-                call.settle(error=unit_failure(sanitize(str(failure)), self.options.timeout))
+                call.settle(error=self.failure(sanitize(str(failure))))
+
+    def failure(self, reason: str) -> Exception:
+        """The exception for a call whose unit failed."""
+        image = None if self.bundle is None else self.bundle.image
+        error = None if image is None else image.failure(reason)
+        return unit_failure(reason, self.options.timeout) if error is None else error
 
     def handle_future_error(self, call: Call) -> bool:
         """Fails or requeues a call if an argument future is at fault, and returns True if so."""
@@ -317,6 +325,8 @@ class Run(threading.Thread):
 
     def min_replicas(self) -> int:
         """The minimum number of replicas per unit."""
+        if self.bundle is not None and self.bundle.image is not None:
+            return self.options.native_replicas()
         return 1 if self.options.confidence is not None else self.options.quorum or 2
 
     def is_cancelled(self) -> bool:
@@ -328,9 +338,14 @@ class Run(threading.Thread):
         return self.job
 
     def seconds_per_call(self, state: "State") -> Optional[float]:
-        """Estimates the seconds per call on a typical machine from the job's credit."""
-        if state.failed or state.cancelled or not state.credit_micro:
+        """Estimates the seconds per call on a typical machine from the job's credit.
+
+        Native jobs earn none, so their calls are timed.
+        """
+        if state.failed or state.cancelled:
             return None
+        if not state.credit_micro:
+            return self.receiver.timings.mean()
         return state.credit_micro / self.min_replicas() / len(self.calls) / MICRO_CREDITS_PER_SECOND
 
 

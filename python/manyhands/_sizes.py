@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from typing import List, NamedTuple, Optional, Sequence
+from typing import Any, Dict, List, NamedTuple, Optional, Sequence
 
 MICRO_CREDITS_PER_SECOND = 5_000
 """The credit rate of a typical core, for converting counted work into time."""
@@ -26,6 +26,9 @@ OVERRUN_FACTOR = 10
 UNMEASURED_MAX = 256
 """Up to this many calls of unknown duration get a unit each. Larger jobs are sampled first."""
 
+CALL_SECONDS_MAX = 1e9
+"""A longer duration is not believed."""
+
 SAMPLE = [4, 4, 4, 4]
 """The calls per unit of a timing sample."""
 
@@ -44,6 +47,22 @@ class Plan(NamedTuple):
         largest = max(self.counts)
         expected = math.inf if self.seconds is None else largest * self.seconds
         return min(largest * timeout, timeout + OVERRUN_FACTOR * expected)
+
+
+class Timings:
+    """The durations that native calls report, unless their replicas are compared."""
+
+    def __init__(self) -> None:
+        self.seconds, self.calls = 0.0, 0
+
+    def add(self, outcomes: Sequence[Dict[str, Any]]) -> None:
+        """Adds a unit's untrusted outcomes. The first of several pays for imports and compilers."""
+        for seconds in (outcome.get("seconds") for outcome in outcomes[1:] or outcomes):
+            if type(seconds) is float and 0 < seconds < CALL_SECONDS_MAX:
+                self.seconds, self.calls = self.seconds + seconds, self.calls + 1
+
+    def mean(self) -> Optional[float]:
+        return self.seconds / self.calls if self.calls else None
 
 
 def planned(calls: int, seconds: Optional[float]) -> Plan:

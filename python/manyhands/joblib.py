@@ -60,7 +60,7 @@ class Loop:
         key = getattr(function, "__code__", type(function))
         with self.lock:
             if key not in self.programs:
-                self.programs[key] = Program()
+                self.programs[key] = self.grid.setup.new_program()
             packer = Packer(self.programs[key], function)
             call = Call(packer.pack(arguments, kwargs))
             self.pending.setdefault(key, (packer.name, []))[1].append(call)

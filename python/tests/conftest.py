@@ -12,7 +12,7 @@ from prerequisites import require_grid, write_empty_release
 
 LONG_TIMEOUT_S = 3600
 
-SHARED_CACHES = ("blobs", "cc", "compiled", "programs", "runtimes", "sources")
+SHARED_CACHES = ("blobs", "cc", "compiled", "images", "programs", "runtimes", "sources")
 """The folders of the developer's cache that take minutes to fill, and do not change results."""
 
 

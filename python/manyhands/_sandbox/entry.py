@@ -15,7 +15,7 @@ import io
 import os
 import pickle
 import sys
-from typing import Any, Dict, Iterator, List, Optional, Tuple
+from typing import Any, Dict, Iterator, List, Optional, TextIO, Tuple, Type
 
 from .._values import CannotTravel, encode
 from . import definitions, futures, generators, objects, plotting, settings, stand_ins
@@ -24,7 +24,7 @@ from .environment import Environment
 from .failures import describe
 from .files import Files, Notice
 from .identity import Identity
-from .imports import ImportHooks
+from .imports import Hook, ImportHooks
 from .limits import WITHOUT_THREADS, Limits
 from .printed import Printed
 from .state import Group, State
@@ -40,26 +40,40 @@ the locations of its futures' results."""
 
 
 class Guest:
-    """A loaded program, or the reason why it could not be loaded."""
+    """A loaded program, or the reason why it could not be loaded. Each platform has a subclass."""
 
-    def __init__(self, root: str) -> None:
-        self.root = root.rstrip("/")
-        self.stdout, self.stderr = Printed(), Printed()
-        sys.stdout, sys.stderr = self.stdout.stream, self.stderr.stream
+    library_hooks: Dict[str, Hook] = {}
+    """Adapt libraries to the platform, once they are imported."""
+
+    def __init__(self, root: str, streams: Tuple[TextIO, TextIO], environment: Type[Environment],
+                 files: Type[Files]) -> None:
+        self.root, self.streams = root.rstrip("/"), streams
+        sys.stdout, sys.stderr = streams
         self.failure: Optional[Outcome] = None
-        self.identity = Identity()
-        vars(os).setdefault("getuid", lambda: USER_ID)  # packages import it to find their folders
+        self.import_notices: List[Notice] = []
         with open(f"{self.root}/in/program", "rb") as file:
             self.header: Dict[str, Any] = pickle.load(file)
             sys.argv = self.header["argv"]
-            self.environment = Environment(self.header["env"])
-            self.files = Files(root, self.header["files"])
+            self.environment = environment(self.header["env"])
+            self.files = files(root, self.header["files"])
             try:
                 self.load(file)
             except BaseException as error:  # also SystemExit: every call reports it
                 self.failure = {"error": describe(error), "loading": True}
-        self.limits = Limits()
-        self.import_notices = stand_ins.take_notices() + self.limits.reset()
+
+    def take_printed(self) -> Tuple[str, str]:
+        """What was written to standard output and error since the last call."""
+        raise NotImplementedError
+
+    def take_limits(self) -> List[Notice]:
+        """Notices about the platform's limits that were reached since the last call."""
+        return []
+
+    def renew_identity(self) -> None:
+        """Makes the process look like a new one, if the platform allows that."""
+
+    def finish_loading(self) -> None:
+        """Completes the objects of the pickle that was just loaded."""
 
     def load(self, file: Any) -> None:
         """Imports the libraries, then creates the definitions and their state."""
@@ -70,13 +84,14 @@ class Guest:
                 install(pickle.load(packages))
         hooks = settings.hooks(self.header["settings"])
         filters = hooks.pop("warnings", None)
-        ImportHooks({"matplotlib": plotting.before_import}, {**hooks, **WITHOUT_THREADS})
+        ImportHooks({"matplotlib": plotting.before_import}, {**hooks, **self.library_hooks})
         for name in self.header["imports"]:
             try:
                 importlib.import_module(name)
             except ImportError:
                 pass  # the function may guard this import; if not, the call reports it
         definitions.TABLE[:], _steps, self.initializer = pickle.load(file)
+        self.finish_loading()
         if "numpy" in sys.modules:
             importlib.import_module("numpy.random")
         if filters is not None:
@@ -108,7 +123,7 @@ class Guest:
     def initialize(self) -> List[Notice]:
         """Runs the initializer, as a new worker of a pool would. Returns notices about it."""
         function, arguments = self.initializer
-        self.identity.renew()
+        self.renew_identity()
         for name, generator in generators.module_level():
             if name not in self.seeded:
                 generators.reseed(generator, os.urandom(32))
@@ -120,7 +135,7 @@ class Guest:
             outputs, notices = self.files.collect(keep=True)
             notices += [("initializer", name) for name in outputs]
             self.environment.save_baseline()
-            notices += self.environment.reset() + self.limits.reset()
+            notices += self.environment.reset() + self.take_limits()
         for name, generator in generators.module_level():
             changed = generators.get_state(generator) != before.get(name)
             if changed and not generators.is_unseeded(generator):
@@ -180,13 +195,14 @@ class Guest:
     def call(self, packet: Packet) -> Outcome:
         """The outcome of one call."""
         self.baseline.enter()
-        self.identity.renew()
+        self.renew_identity()
         for generator in self.generators:
             generator.prepare(packet[0])
         outcome: Outcome = {"loading": True}
         created, cached = len(definitions.CREATED), len(objects.CACHED)
         try:
             function, arguments, kwargs = self.unpack(packet)
+            self.finish_loading()
             outcome.clear()
             self.files.watching = True
             result = function(*arguments, **kwargs)
@@ -199,7 +215,7 @@ class Guest:
             outcome["error"] = describe(error)
         del definitions.CREATED[created:], objects.CACHED[cached:]
         files, notices = self.files.collect()
-        notices += self.environment.reset() + self.limits.reset() + stand_ins.take_notices()
+        notices += self.environment.reset() + self.take_limits() + stand_ins.take_notices()
         notices += [("generator", item.name) for item in self.generators if item.diverged()]
         numpy = None if self.header["uses_numpy"] else sys.modules.get("numpy")
         if numpy is not None and numpy.dtype(int).itemsize < 8:
@@ -230,9 +246,31 @@ class Guest:
 
     def printed(self) -> Dict[str, str]:
         """The output captured since the previous outcome."""
-        sys.stdout, sys.stderr = self.stdout.stream, self.stderr.stream
-        printed, errors = self.stdout.take(), self.stderr.take()
+        sys.stdout, sys.stderr = self.streams
+        printed, errors = self.take_printed()
         return {"printed": printed, "stderr": errors} if errors else {"printed": printed}
+
+
+class SandboxGuest(Guest):
+    """A program in a WebAssembly runtime."""
+
+    library_hooks = WITHOUT_THREADS
+
+    def __init__(self, root: str) -> None:
+        self.stdout, self.stderr, self.identity = Printed(), Printed(), Identity()
+        vars(os).setdefault("getuid", lambda: USER_ID)  # packages import it to find their folders
+        super().__init__(root, (self.stdout.stream, self.stderr.stream), Environment, Files)
+        self.limits = Limits()
+        self.import_notices = stand_ins.take_notices() + self.limits.reset()
+
+    def take_printed(self) -> Tuple[str, str]:
+        return self.stdout.take(), self.stderr.take()
+
+    def take_limits(self) -> List[Notice]:
+        return self.limits.reset()
+
+    def renew_identity(self) -> None:
+        self.identity.renew()
 
     def warm_up(self) -> None:
         """Runs a trivial call, so that lazy imports and specialised code are in the warm image."""
@@ -258,8 +296,9 @@ def restoring_runtime() -> Iterator[None]:
 def warm(root: str = "/") -> None:
     """Loads the program. Runs once per host, before any unit is known."""
     with restoring_runtime():
-        GUESTS[:] = [Guest(root)]
-        GUESTS[0].warm_up()
+        guest = SandboxGuest(root)
+        GUESTS[:] = [guest]
+        guest.warm_up()
     # A unit copies each page of the image that it writes to, and garbage collection writes to all.
     gc.freeze()
 
@@ -270,7 +309,7 @@ def step() -> None:
     with open(f"{guest.root}/in/calls", "rb", buffering=0) as file:
         packets = pickle.loads(file.read())
     with restoring_runtime():
-        sys.stdout, sys.stderr = guest.stdout.stream, guest.stderr.stream
+        sys.stdout, sys.stderr = guest.streams
         sys.modules.update(definitions.MODULES)
         unwritten = memoryview(encode(guest.run_unit(packets)))
     with open(f"{guest.root}/out/results", "wb", buffering=0) as file:

@@ -9,8 +9,12 @@ from __future__ import annotations
 
 from .._values import CannotTravel
 from .bundle import Bundle, Setup, bundled
+from .choice import ImageChoice
 from .packets import Packer, Packet
 from .program import Program
 from .seeds import Seeds
 
-__all__ = ["Bundle", "CannotTravel", "Packer", "Packet", "Program", "Seeds", "Setup", "bundled"]
+__all__ = [
+    "Bundle", "CannotTravel", "ImageChoice", "Packer", "Packet", "Program", "Seeds", "Setup",
+    "bundled",
+]

@@ -6,17 +6,18 @@ import io
 import pickle
 import sys
 from dataclasses import dataclass, field, replace
-from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple
+from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple, Union
 
 from .._added import store
 from .._added.use import offered_modules
 from .._files import Files
+from .._image import Image
 from .._notices import INT32
 from .._release import runtimes
 from .._runtime import Runtime
 from .._values import CannotTravel
 from . import hazards, numba, patches, seeds, settings, views
-from .choice import Choice, choose, is_importable, top
+from .choice import Choice, ImageChoice, choose, in_image, is_importable, top
 from .packages import is_dependency
 from .pickler import PROTOCOL, Pickler
 from .program import Program
@@ -29,12 +30,16 @@ INT32_LIBRARIES = ("scipy", "pandas", "sklearn", "statsmodels", "matplotlib", "s
 
 @dataclass(frozen=True)
 class Setup:
-    """The initializer, environment and files that all calls share."""
+    """The initializer, environment, files and image that all calls share."""
 
     initializer: Optional[Callable[..., object]] = None
     initargs: Tuple[Any, ...] = ()
     env: Dict[str, str] = field(default_factory=dict)
     files: Files = field(default_factory=Files)
+    image: Optional[Image] = None
+
+    def new_program(self) -> Program:
+        return Program(is_native=self.image is not None)
 
 
 @dataclass(frozen=True)
@@ -44,7 +49,7 @@ class Bundle:
     name: str
     header: bytes
     state: bytes
-    choice: Choice
+    choice: Union[Choice, ImageChoice]
     files: Files
     """The files, with the input patterns expanded."""
     classes: Tuple[type, ...]
@@ -54,8 +59,14 @@ class Bundle:
     release_profile: Optional[str] = field(default=None, compare=False)
     """The profile whose grid may offer the release's files; None for the user's default."""
 
+    @property
+    def image(self) -> Optional[Image]:
+        return self.choice.image if isinstance(self.choice, ImageChoice) else None
+
     def lacks(self, module: str) -> bool:
         """Whether a top-level module can be imported here, but not in the sandbox."""
+        if isinstance(self.choice, ImageChoice):
+            return False
         is_sent = module in self.choice.runtime.modules or module in self.choice.bundled_names
         return module.isidentifier() and not is_sent and is_importable(module)
 
@@ -92,13 +103,17 @@ def bundled(program: Program, name: str, setup: Setup, seeding: seeds.Seeds,
     roots = views.shared_roots(pickler.arrays)
     if roots:
         state, pickler = pickled(program, name, setup, roots)
-    if candidates is None:
+    choice: Union[Choice, ImageChoice]
+    if setup.image is not None:
+        choice = in_image(program, setup.image)
+    elif candidates is None:
         choice = provision(program, runtimes(release_profile), release_profile)
     else:
         choice = choose(program, candidates)
     files = setup.files.expanded()
     module_level = seeding.module_level(choice.needs)
-    overrides = settings.read(choice.runtime.modules | choice.bundled_names)
+    overrides = settings.read(settings.READERS if isinstance(choice, ImageChoice)
+                              else choice.runtime.modules | choice.bundled_names)
     imports = [
         module for module in (*program.required, *program.optional) if top(module) in choice.needs
     ]
@@ -130,7 +145,7 @@ def pickled(program: Program, name: str, setup: Setup, roots: Set[int]) -> Tuple
     return file.getvalue(), pickler
 
 
-def uses_numpy(choice: Choice) -> bool:
+def uses_numpy(choice: Union[Choice, ImageChoice]) -> bool:
     """Whether the program is known in advance to use NumPy. Otherwise the sandbox reports it."""
     return not choice.needs.isdisjoint(INT32_LIBRARIES)
 
@@ -146,8 +161,18 @@ def result_classes(program: Program) -> Tuple[type, ...]:
     return tuple(kind for kind in program.classes if kind not in hidden)
 
 
-def warnings_of(program: Program, name: str, choice: Choice) -> List[str]:
-    """Warnings about ways in which the program may behave differently in the sandbox."""
+def warnings_of(program: Program, name: str, choice: Union[Choice, ImageChoice]) -> List[str]:
+    """Warnings about ways in which the program may behave differently on the grid."""
+    texts = list(program.hazards)
+    if isinstance(choice, Choice):
+        texts = runtime_warnings(program, name, choice)
+    if "logging" in choice.needs and settings.logs_to_file():
+        texts.append(f"log records of {name} are printed to standard error, not to your log file")
+    return [*texts, *patches.warnings_of(choice.needs)]
+
+
+def runtime_warnings(program: Program, name: str, choice: Choice) -> List[str]:
+    """The program's hazards that apply to a WebAssembly runtime, and those of the runtime."""
     runtime = choice.runtime
     texts = [text for text in program.hazards
              if not (runtime.is_first_party and text.endswith(hazards.HASH))]
@@ -160,10 +185,8 @@ def warnings_of(program: Program, name: str, choice: Choice) -> List[str]:
         texts.append(f"{name} uses {library}, so it runs on {runtime.name}, where {INT32}")
     if library is not None and settings.numpy_raises():
         texts.append(f"this program sets NumPy to raise on errors, but {hazards.FLAGS}")
-    if "logging" in choice.needs and settings.logs_to_file():
-        texts.append(f"log records of {name} are printed to standard error, not to your log file")
     if runtime.bits == 64:
         texts = [text for text in texts if not text.endswith(hazards.ONLY_32_BITS)]
     elif runtime.is_first_party:
         texts = [text.replace(hazards.FLAGS, hazards.EMULATED_FLAGS) for text in texts]
-    return [*texts, *patches.warnings_of(choice.needs)]
+    return texts

@@ -12,9 +12,11 @@ from typing import Dict, FrozenSet, Iterable, NamedTuple, Optional, Sequence, Tu
 
 from .._added import store
 from .._added.use import extended, offered_modules
+from .._image import Image
 from .._runtime import Runtime
 from .._sandbox.source import Source
 from .._values import CannotTravel
+from .library import is_standard
 from .packages import Packages
 from .program import Program
 
@@ -33,6 +35,22 @@ class Choice(NamedTuple):
     bundled_names: FrozenSet[str]
     needs: FrozenSet[str]
     """The top-level modules that the program and its packages import."""
+
+
+class ImageChoice(NamedTuple):
+    """An image, which must have all the libraries of a program."""
+
+    image: Image
+    needs: FrozenSet[str]
+    """The top-level modules that the program imports."""
+
+
+def in_image(program: Program, image: Image) -> ImageChoice:
+    """Any package may draw from NumPy's generator, so it counts as needed if it is loaded here."""
+    needs = frozenset(map(top, (*program.required, *program.optional)))
+    if "numpy.random" in sys.modules and not all(map(is_standard, needs)):
+        needs |= {"numpy"}
+    return ImageChoice(image, needs)
 
 
 PackageSet = Tuple[bytes, FrozenSet[str], FrozenSet[str]]

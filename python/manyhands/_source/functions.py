@@ -68,8 +68,9 @@ def reduce_function(pickler: Scheduler, function: types.FunctionType) -> Any:
     # A closure that a library's decorator created runs with the globals of the sandbox's library.
     if namespace.module is None or not is_library(str(namespace.name)):
         send_globals(pickler, function, names.usage(piece), name)
+        table = hazards.NATIVE if pickler.program.is_native else hazards.HAZARDS
         pickler.program.hazards.update(
-            dict.fromkeys(hazards.warnings_of(function, names.usage(piece), name))
+            dict.fromkeys(hazards.warnings_of(function, names.usage(piece), name, table))
         )
     keys = ("__name__", "__qualname__", "__module__", "__doc__")
     attributes = {key: getattr(function, key) for key in keys}

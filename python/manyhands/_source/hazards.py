@@ -26,6 +26,7 @@ FLOAT_WARNINGS = (
 REFERENCED_ONLY = "the sandbox has only the globals, classes and modules that the function uses"
 HASH = "hashes are 32-bit in the sandbox's Python"
 MAXSIZE = "it is 2**31 - 1 in the sandbox; use math.inf or 2**63 - 1"
+IDENTITY = "it is the same in all calls in an image, so do not use it as a seed or in a file name"
 
 ONLY_32_BITS = (FLAGS, FLOAT_WARNINGS, MAXSIZE)
 """The differences that our 64-bit runtimes do not have."""
@@ -65,38 +66,45 @@ HAZARDS: Dict[str, str] = {
     "os.cpu_count": "the sandbox has one core",
     **dict.fromkeys(DISCOVERY, REFERENCED_ONLY),
 }
+NATIVE: Dict[str, str] = {
+    **dict.fromkeys(LOCAL_TIMES, ZONE),
+    **dict.fromkeys(DISCOVERY, REFERENCED_ONLY),
+    **dict.fromkeys(("os.getpid", "platform.node", "socket.gethostname"), IDENTITY),
+}
+"""The hazards in an image."""
+
 LAST_NAMES: Dict[str, Tuple[str, ...]] = {}
-for dotted in HAZARDS:
+for dotted in {**HAZARDS, **NATIVE}:
     last = dotted.rpartition(".")[2]
     LAST_NAMES[last] = (*LAST_NAMES.get(last, ()), dotted)
 
 
-def warnings_of(function: Any, usage: Usage, user: str) -> Iterator[str]:
-    """The warnings for one function."""
+def warnings_of(function: Any, usage: Usage, user: str, table: Dict[str, str]) -> Iterator[str]:
+    """The warnings for one function. `table` is `HAZARDS` or `NATIVE`."""
     for name, value in roots(function, usage).items():
         for path in sorted(usage.parts.get(name, ())):
             for dotted in matching(value, (name, *path)):
-                if applies(dotted, usage, user):
-                    yield f"{user} uses {dotted.replace('builtins.', '')}: {HAZARDS[dotted]}"
+                if dotted in table and applies(dotted, table[dotted], usage, user):
+                    yield f"{user} uses {dotted.replace('builtins.', '')}: {table[dotted]}"
     for name in sorted(usage.attributes & METHODS.keys()):
         if METHODS[name] is not ZONE or time.timezone or time.daylight:
             yield f"{user} uses .{name}: {METHODS[name]}"
 
 
-def applies(dotted: str, usage: Usage, user: str) -> bool:
+def applies(dotted: str, hazard: str, usage: Usage, user: str) -> bool:
     """Whether this use can make a difference."""
-    if HAZARDS[dotted] is FLAGS:
+    if hazard is FLAGS:
         return "raise" in usage.texts or "call" in usage.texts
-    if HAZARDS[dotted] is FLOAT_WARNINGS:
+    if hazard is FLOAT_WARNINGS:
         names = {*usage.names, *usage.attributes}
         if dotted.endswith("catch_warnings") and names & {"simplefilter", "filterwarnings"}:
             return False  # one warning suffices
         return "error" in usage.texts
     if dotted in ("builtins.eval", "builtins.exec"):
         return usage.catches  # otherwise a missing name raises
-    if HAZARDS[dotted] is ZONE:
+    if hazard is ZONE:
         return bool(time.timezone or time.daylight)
-    return not (HAZARDS[dotted] is HASH and user.endswith("__hash__"))
+    return not (hazard is HASH and user.endswith("__hash__"))
 
 
 def roots(function: Any, usage: Usage) -> Dict[str, Any]:

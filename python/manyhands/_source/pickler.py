@@ -5,6 +5,7 @@ from __future__ import annotations
 import copyreg
 import functools
 import pickle
+import sys
 import types
 from typing import Any, Callable, Dict, List, Optional, Set, Tuple
 
@@ -12,7 +13,7 @@ from .._sandbox import definitions, generators
 from .._sandbox.objects import is_array, reduce_view, root_of
 from .._values import CannotTravel
 from .._values.records import is_library
-from . import classes, functions, library, numba, objects, refusals
+from . import classes, functions, jit, library, numba, objects, refusals
 from .program import NO_GRID, Namespace, Program, Step
 from .scheduler import Scheduler, Stage
 
@@ -61,7 +62,11 @@ class Pickler(pickle.Pickler, Scheduler):
             return NotImplemented
         self.latest = value
         if str(kind.__module__).startswith("numba.") and library.locate(value) is None:
-            return numba.reduce(self.program, value)
+            if not self.program.is_native:
+                return numba.reduce(self.program, value)
+            reduced = jit.reduce(self, value)
+            if reduced is not None:
+                return reduced
         if kind is Namespace:
             return self.definition(value, functions.reduce_namespace)
         if isinstance(value, types.ModuleType):
@@ -78,7 +83,7 @@ class Pickler(pickle.Pickler, Scheduler):
             return True
         IN_PROGRESS[id(value)] = value
         try:
-            Pickler(Discard(), Program()).dump_named(value, "")
+            Pickler(Discard(), Program(self.program.is_native)).dump_named(value, "")
         except CannotTravel:
             return False
         finally:
@@ -101,7 +106,8 @@ class Pickler(pickle.Pickler, Scheduler):
         if type(kind) in copyreg.dispatch_table:
             self.program.classes.setdefault(kind)
             return NotImplemented
-        if kind.__module__.startswith("numba.") and kind.__name__ == "prange":
+        is_prange = kind.__module__.startswith("numba.") and kind.__name__ == "prange"
+        if is_prange and not self.program.is_native:
             return self.library_reference("builtins", "range")
         if kind in (type(None), type(...), type(NotImplemented)):
             return NotImplemented
@@ -127,7 +133,7 @@ class Pickler(pickle.Pickler, Scheduler):
         kind = type(value)
         if generators.is_generator(value):
             self.generators.append(value)
-        if "cython_function" in kind.__name__:
+        if "cython_function" in kind.__name__ or self.program.is_native and is_binding(value):
             location = library.locate(value)
             return NotImplemented if location is None else self.library_reference(*location)
         if not is_library(kind.__module__):
@@ -177,7 +183,12 @@ class Discard:
         """Ignores the data."""
 
 
+def is_binding(value: Any) -> bool:
+    """Whether the value is a function of Boost.Python or the like, whose type has no module."""
+    return callable(value) and type(value).__module__ not in sys.modules
+
+
 def is_constructor(value: Any) -> bool:
     """Whether the value is one of this package's functions or classes for the sandbox."""
     module = str(value.__module__) if isinstance(value, (types.FunctionType, type)) else ""
-    return module.startswith(("manyhands._sandbox.", "manyhands._values."))
+    return module.startswith(("manyhands._container.", "manyhands._sandbox.", "manyhands._values."))

@@ -39,8 +39,10 @@ class Namespace:
 class Program:
     """Collects what the picklers encounter. Entries are only added, so earlier calls stay valid."""
 
-    def __init__(self) -> None:
+    def __init__(self, is_native: bool = False) -> None:
         BUILT_FOR_SANDBOX.update(own_modules())
+        self.is_native = is_native
+        """Whether it runs in an image, which has the real libraries."""
         self.definitions: List[Any] = []
         self.indexes: Dict[int, int] = {}
         self.namespaces: Dict[int, Namespace] = {}

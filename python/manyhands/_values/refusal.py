@@ -22,6 +22,8 @@ ADVICE = {
     "astropy.wcs.": "return its .to_header_string()",
     "lmfit.": "return the fit's result, or its .params",
     "matplotlib.": "call savefig() with a BytesIO and return that, or write a file for outputs=",
+    "rdkit.Chem.rdchem.Mol": "return Chem.MolToSmiles(mol), or mol.ToBinary() for Chem.Mol",
+    "rdkit.DataStructs.": "return its .ToBinary(), or numpy.array(fingerprint)",
     "sklearn.model_selection.": "return its .best_estimator_, .best_params_ or .cv_results_",
     "sklearn.": "return its parameters, predictions or scores",
     "statsmodels.": "return its .params, .bse, .pvalues, predictions or .summary().as_text()",
