@@ -1,11 +1,15 @@
 //! Logs to standard error. Control codes are removed, because fields may quote remote machines.
 
+use std::fmt;
 use std::io::{self, Write};
 
 use manyhands_console::terminal::{Terminal, escape_json, plain_lines};
+use tracing::{Event, Subscriber};
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::field::MakeExt as _;
-use tracing_subscriber::fmt::format::debug_fn;
+use tracing_subscriber::fmt::format::{Writer, debug_fn};
+use tracing_subscriber::fmt::{FmtContext, FormatEvent, FormatFields};
+use tracing_subscriber::registry::LookupSpan;
 
 /// Building an image takes long, so that is announced.
 const DEFAULT: &str = "warn,manyhands_image=info";
@@ -28,7 +32,29 @@ pub(crate) fn to_stderr(terminal: Terminal) {
         }
     });
     let log = log.with_writer(io::stderr).with_ansi(terminal.colour());
-    log.fmt_fields(fields.delimited(" ")).init();
+    log.fmt_fields(fields.delimited(" ")).map_event_format(BareAnnouncements).init();
+}
+
+/// Omits the time, level and module from announcements.
+struct BareAnnouncements<F>(F);
+
+impl<S, N, F> FormatEvent<S, N> for BareAnnouncements<F>
+where
+    S: Subscriber + for<'a> LookupSpan<'a>,
+    N: for<'a> FormatFields<'a> + 'static,
+    F: FormatEvent<S, N>,
+{
+    fn format_event(
+        &self,
+        context: &FmtContext<'_, S, N>,
+        mut line: Writer<'_>,
+        event: &Event<'_>,
+    ) -> fmt::Result {
+        if !event.metadata().target().starts_with("manyhands_image") {
+            return self.0.format_event(context, line, event);
+        }
+        context.format_fields(line.by_ref(), event).and_then(|()| writeln!(line))
+    }
 }
 
 /// Writes complete JSON lines to standard error, with control codes escaped.

@@ -71,12 +71,13 @@ pub(crate) struct Run {
 
 impl Run {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
+        let warn = |text: &str| context.terminal.note(&plain_lines(text));
         if self.print {
-            return context.terminal.line(job_text::render(&self, "".as_ref())?.trim_end());
+            return context.terminal.line(job_text::render(&self, "".as_ref(), warn)?.trim_end());
         }
         let folder = tempfile::tempdir()?;
         let path = folder.path().join("job.toml");
-        std::fs::write(&path, job_text::render(&self, &std::env::current_dir()?)?)?;
+        std::fs::write(&path, job_text::render(&self, &std::env::current_dir()?, warn)?)?;
         let (session, identity) = context.session().await?;
         let read = read_workflow(context, path, Some(context.job_secret()?)).await;
         let Loaded { workflow, mut options, .. } =
@@ -91,7 +92,8 @@ impl Run {
         context.terminal.note(&format!("submitted job {job}; `manyhands cancel {job}` stops it"));
         let (joined, progress) = (GridArgs::default(), Progress::on_stderr(context.terminal));
         let ended = watch::show_until_ended(context, &joined, &session, job, progress).await?;
-        print_outputs(context, &context.session().await?.0, job).await?;
+        // `fetch` names the failed units itself.
+        print_outputs(context, &context.session().await?.0, job, self.output.is_empty()).await?;
         if !self.output.is_empty() {
             return Fetch { job, to: self.to, temporary: false }.run(context).await;
         }
@@ -107,13 +109,18 @@ impl Run {
 }
 
 /// Prints each unit's standard output, or its error.
-async fn print_outputs(context: &Context, session: &Session, job: u64) -> Result<(), Failure> {
+async fn print_outputs(
+    context: &Context,
+    session: &Session,
+    job: u64,
+    shows_errors: bool,
+) -> Result<(), Failure> {
     let request = v1::OutputsRequest { job, from: 0, include_withdrawn: false };
     let mut units = session.jobs().outputs(request).await?.into_inner();
     while let Some(v1::UnitOutputs { unit, end, .. }) = units.message().await? {
         let outputs = match end {
             Some(End::Canonical(it)) => canonical_outputs(it).map_err(Failure::failed)?,
-            Some(End::Failed(reason)) => {
+            Some(End::Failed(reason)) if shows_errors => {
                 context.terminal.note(&format!("unit {unit} failed: {}", plain_lines(&reason)));
                 continue;
             }

@@ -54,6 +54,7 @@ fn main() -> std::process::ExitCode {
         native::jobs::quorum_compares_declared_outputs_and_blames_nobody,
         native::jobs::receipt_says_that_one_result_was_not_checked,
         native::jobs::check_names_the_outputs_that_differ,
+        native::jobs::cpu_time_includes_processes_that_nobody_waits_for,
         native::jobs::default_worker_and_another_scientists_job_do_not_meet,
         native::lifecycle::no_process_survives_its_unit_a_cancel_or_its_worker,
         native::lifecycle::all_processes_stop_while_the_machine_is_in_use,

@@ -115,8 +115,8 @@ impl Lab {
     #[track_caller]
     fn prints(&self, script: &str, keys: &str) -> String {
         let job = self.submit_script(script, keys);
-        let unit = self.ended(job).remove(0);
-        assert_eq!(unit["state"], "done", "{unit}");
+        let why = self.ended(job);
+        assert!(!why.contains("has failed"), "{why}");
         text_of(&self.fetch(job), "stdout")
     }
 
@@ -124,17 +124,22 @@ impl Lab {
     #[track_caller]
     fn fails_with(&self, script: &str, keys: &str, expected: &str) -> JobNumber {
         let job = self.submit_script(script, keys);
-        let unit = self.ended(job).remove(0).to_string();
-        assert!(unit.contains("\"failed\"") && unit.contains(expected), "{script}: {unit}");
+        let why = self.ended(job);
+        assert!(why.contains("has failed") && why.contains(expected), "{script}: {why}");
         job
     }
 
-    /// Waits until the job has ended, and returns the rows of its units.
-    fn ended(&self, job: JobNumber) -> Vec<Value> {
+    /// Waits until the job has ended, and returns what `why` says about its first unit.
+    fn ended(&self, job: JobNumber) -> String {
         self.wait_until(|grid| grid.job(job)["ended_at_ms"].is_u64());
-        let rows = self.ok(&["results", &job.0.to_string(), "--json"]);
-        let mut rows: Value = serde_json::from_str(&rows).unwrap();
-        std::mem::take(rows.as_array_mut().unwrap())
+        self.ok(&["why", &format!("{}/0", job.0)])
+    }
+
+    /// The paths below a worker's folder for native jobs that match a pattern. It follows no link.
+    fn find(&self, worker: &str, pattern: &str) -> Vec<PathBuf> {
+        let mut find = Command::new("find");
+        let output = find.arg(self.path(worker).join("native-jobs")).args(["-path", pattern]);
+        stdout(&output.output().unwrap()).lines().map(PathBuf::from).collect()
     }
 
     /// Waits until the worker runs `count` processes of the probe, and returns them.

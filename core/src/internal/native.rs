@@ -39,6 +39,15 @@ impl Kind {
 }
 
 impl Assurance {
+    /// Says what was checked of a native job.
+    #[must_use]
+    pub const fn native_clause(quorum: u8) -> &'static str {
+        match quorum {
+            0 | 1 => "the program ran natively, and no second host repeated it",
+            _ => "the program ran natively, and only its declared outputs were compared",
+        }
+    }
+
     /// The guarantee for a program of this kind.
     #[must_use]
     pub fn for_kind(self, kind: Kind) -> Self {

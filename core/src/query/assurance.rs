@@ -34,10 +34,7 @@ impl Assurance {
 
     /// Says what is not checked for a native job.
     pub(crate) fn for_native(mut self) -> Self {
-        self.claim.push_str(match self.quorum {
-            0 | 1 => "; the program ran natively, and no second host repeated it",
-            _ => "; the program ran natively, and only its declared outputs were compared",
-        });
+        self.claim = format!("{}; {}", self.claim, Self::native_clause(self.quorum));
         self.assumptions.retain(|assumption| assumption != DETERMINISM);
         self.assumptions.extend([
             "the hosts ran the job's image and command, which nothing else verifies".to_owned(),

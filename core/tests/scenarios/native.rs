@@ -7,6 +7,7 @@ use manyhands_core::api::reply::{Reply, Reported};
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::key::Key;
+use manyhands_core::base::time::Span;
 use manyhands_core::internal::{
     ForecastCommand, ForecastReply, Isa, NATIVE_PROFILE, NativeApp, NativeOffer,
 };
@@ -127,6 +128,7 @@ fn mismatch_names_the_files_and_counts_against_nobody() {
     assert_eq!(hosts.map(|host| grid.host_row(host).trust()), before);
     assert_eq!(hosts.map(|host| grid.host_row(host).counters.invalid), [0; 3]);
     assert_eq!(grid.retry(job), 20);
+    grid.wait(Span(0));
     for host in &hosts[..2] {
         grid.compute(*host, "1.0");
     }
@@ -167,6 +169,7 @@ fn retry_with_more_memory_goes_only_to_a_host_that_has_it() {
     let raised = RaisedLimits { memory_bytes: Some(12 * GIB), cpu_ms: None };
     let retry = Command::Retry(Retry { job, by: SCIENTIST, raised });
     assert_eq!(grid.send(retry), Reply::Retrying { units: 1 });
+    grid.wait(Span(0));
     assert_eq!(grid.lease(small, 1), []);
     let large = host_with(&mut grid, offer());
     grid.compute(large, "42");

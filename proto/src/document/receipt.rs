@@ -265,7 +265,7 @@ impl Receipt {
         job: &Job,
         survey: &Survey,
         hosts: &[(Host, HostVerdicts)],
-        summary: String,
+        mut summary: String,
         written_at: Timestamp,
     ) -> Self {
         let confidence = job.policy.confidence;
@@ -278,6 +278,9 @@ impl Receipt {
                 .for_kind(job.requirement.kind);
         if quorum < requested {
             assumptions.push(LOWERED_QUORUM.to_owned());
+        }
+        if job.requirement.kind.is_native() {
+            summary = format!("{summary}; {}", Assurance::native_clause(quorum));
         }
         let audits = outcome.as_ref().map(AuditFacts::from);
         let confirming =

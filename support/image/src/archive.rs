@@ -24,6 +24,15 @@ pub(crate) fn read(path: &Path, work: &Path) -> Result<Tree, ImageError> {
                        export $(docker create IMAGE) > image.tar`, or the same with podman";
         return Err(bad_source(path, problem));
     }
+    let mut top = tree.0.keys().filter(|name| !name.contains(&b'/'));
+    if let (Some(only), None) = (top.next().map(|it| String::from_utf8_lossy(it)), top.next())
+        && !["usr", "opt"].contains(&&*only)
+        && tree.contains(&format!("{only}/bin"))
+    {
+        let problem =
+            format!("everything is below `{only}`; pack it with `tar -C {only} -cf FILE .`");
+        return Err(bad_source(path, problem));
+    }
     Ok(tree)
 }
 

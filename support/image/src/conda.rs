@@ -20,7 +20,7 @@ pub(crate) const PREFIX: &str = "/opt/env";
 const GLIBC: &str = "2.34";
 
 /// What every conda image has besides glibc and its environment: the tools that scripts expect.
-pub(crate) const BASE_PACKAGES: [&str; 14] = [
+pub(crate) const BASE_PACKAGES: [&str; 15] = [
     "bash=5.2.37",
     "bc=1.07.1",
     "bzip2=1.0.8",
@@ -35,6 +35,18 @@ pub(crate) const BASE_PACKAGES: [&str; 14] = [
     "tar=1.35",
     "which=2.23",
     "xz=5.8.1",
+    "zstd=1.5.7",
+];
+
+/// What wheels, downloaded programs and some conda packages expect from the system.
+const SYSTEM_LIBRARIES: [&str; 7] = [
+    "libbz2.so.1.0",
+    "libgcc_s.so.1",
+    "libgomp.so.1",
+    "liblzma.so.5",
+    "libstdc++.so.6",
+    "libz.so.1",
+    "libzstd.so.1",
 ];
 
 /// The clients in order of preference, each with the variable in which its shell function keeps its
@@ -67,8 +79,7 @@ pub(crate) fn base(work: &Path) -> Result<Tree, ImageError> {
     for path in ["lib64/gconv", "lib/locale/C.utf8", "bin/getconf", "bin/ldd", "bin/locale"] {
         tree.add(&format!("usr/{path}"), &glibc.join("usr").join(path), &[], None)?;
     }
-    // Wheels and downloaded programs expect these from the system.
-    for library in ["libgcc_s.so.1", "libgomp.so.1", "libstdc++.so.6", "libz.so.1"] {
+    for library in SYSTEM_LIBRARIES {
         tree.link(&format!("usr/lib64/{library}"), &format!("../lib/{library}"));
     }
     let links =
@@ -104,7 +115,16 @@ impl Environment {
     pub(crate) fn add_to(&self, tree: &mut Tree) -> Result<(), ImageError> {
         // These record the time of the installation.
         let skipped = ["opt/env/conda-meta", "opt/env/var/cache"];
-        tree.add(&PREFIX[1..], &self.prefix, &skipped, Some(&self.relocation))
+        tree.add(&PREFIX[1..], &self.prefix, &skipped, Some(&self.relocation))?;
+        // Scripts often start with `#!/usr/bin/Rscript` or `#!/usr/local/bin/python`.
+        tree.link("usr/local/bin", &format!("{PREFIX}/bin"));
+        for program in fs::read_dir(self.prefix.join("bin")).into_iter().flatten().flatten() {
+            let name = program.file_name().to_string_lossy().into_owned();
+            if !tree.contains(&format!("usr/bin/{name}")) {
+                tree.link(&format!("usr/bin/{name}"), &format!("{PREFIX}/bin/{name}"));
+            }
+        }
+        Ok(())
     }
 
     /// The variables that activating it sets. Its scripts may change files, so call this last.
@@ -156,6 +176,10 @@ pub(crate) fn definition(file: &Path) -> Result<Vec<u8>, ImageError> {
         let text = fs::read(&file).map_err(at(&file))?;
         for line in String::from_utf8_lossy(&text).lines() {
             let entry = line.trim().trim_start_matches("- ").trim().trim_matches(['"', '\'']);
+            let is_folder = |path: &str| {
+                path.starts_with(['.', '/'])
+                    && file.parent().is_some_and(|it| it.join(path).is_dir())
+            };
             match entry.split_whitespace().collect::<Vec<_>>()[..] {
                 ["-r" | "--requirement" | "-c" | "--constraint", name, ..]
                     if !name.contains("://") =>
@@ -164,7 +188,7 @@ pub(crate) fn definition(file: &Path) -> Result<Vec<u8>, ImageError> {
                     let included = included.canonicalize().map_err(at(&included))?;
                     files.extend((!files.contains(&included)).then_some(included));
                 }
-                ["-e" | "--editable", ..] | ["." | "./", ..] => {
+                [first, ..] if matches!(first, "-e" | "--editable") || is_folder(first) => {
                     let problem = format!(
                         "`{entry}` installs a folder, which an image would not follow; make its \
                          code an input of the job, or list a wheel that is built from it"

@@ -120,6 +120,7 @@ fn sources_that_make_no_image_are_explained() {
     write(folder.path(), "editable.yml", b"dependencies:\n  - pip:\n    - -e .\n", 0o644);
     write(folder.path(), "saved.tar", &tar(&[(Regular, "oci-layout", "", 2)]), 0o644);
     write(folder.path(), "cut.tar", &tar(&[(Regular, "a", "", 9_000)])[..4_096], 0o644);
+    write(folder.path(), "nested.tar", &tar(&[(Regular, "root/bin/sh", "", 2)]), 0o644);
     let cache = ImageCache::new(folder.path().join("cache"));
     for (source, expected) in [
         ("env", "installed conda environment"),
@@ -127,6 +128,7 @@ fn sources_that_make_no_image_are_explained() {
         ("image.sif", "an image is a conda environment file"),
         ("editable.yml", if cfg!(target_os = "linux") { "installs a folder" } else { "Linux" }),
         ("saved.tar", "docker export"),
+        ("nested.tar", "tar -C root"),
         ("cut.tar", "truncated"),
         ("absent.yml", "absent.yml: "),
     ] {

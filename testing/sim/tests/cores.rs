@@ -38,15 +38,6 @@ fn run(jobs: &[Job], seed: u64) -> (Vec<u64>, u64) {
         end = end.max(minutes + 10 * (id.0 - 1));
         took.push(minutes);
     }
-    {
-        use std::io::Write;
-        writeln!(
-            std::io::stderr(),
-            "{jobs:?} {took:?} {}",
-            100 * work / (CORES * end * Span::minutes(1).0)
-        )
-        .unwrap();
-    } // DEBUG
     (took, 100 * work / (CORES * end * Span::minutes(1).0))
 }
 

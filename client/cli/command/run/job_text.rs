@@ -16,7 +16,7 @@ use super::Run;
 const UNSUPPORTED: [&str; 6] = ["{.}", "{/}", "{//}", "{/.}", "{#}", "{%}"];
 
 /// Returns the job file. Its paths start with `base`, which stands for the current folder.
-pub(super) fn render(run: &Run, base: &Path) -> Result<String, Failure> {
+pub(super) fn render(run: &Run, base: &Path, warn: impl Fn(&str)) -> Result<String, Failure> {
     let end = run.words.iter().position(|word| is_separator(word)).unwrap_or(run.words.len());
     let (words, lists) = (&run.words[..end], lists(&run.words[end..])?);
     let local = |path: &Path| Value::from(base.join(path).to_string_lossy().into_owned());
@@ -35,12 +35,19 @@ pub(super) fn render(run: &Run, base: &Path) -> Result<String, Failure> {
     job.insert("command".into(), command(words, lists.len())?);
     let outputs = run.output.iter().map(|pattern| numbered(pattern, lists.len()));
     job.insert("outputs".into(), outputs.collect::<Vec<_>>().into());
-    let shared = shared_inputs(words, &run.input, &run.output)?;
+    // One unit cannot get two files with one name, so all units then get all, at their paths.
+    let has_clash = share_a_name(lists.iter().filter(|list| are_files(list)));
+    let listed = lists.iter().filter(|list| has_clash && are_files(list)).flatten();
+    let sent: Vec<String> = run.input.iter().chain(listed).cloned().collect();
+    let shared = shared_inputs(words, &sent, &run.output)?;
     let file = |name: &String| table([("path", (&**name).into()), ("file", local(name.as_ref()))]);
     let (mut inputs, mut axes): (Vec<Value>, Vec<Value>) =
         (shared.iter().map(file).collect(), Vec::new());
     for (name, values) in (1..).map(|number: u32| number.to_string()).zip(lists) {
-        if !values.iter().all(|value| Path::new(value).is_file()) {
+        if let Some(warning) = partly_files(&values) {
+            warn(&warning);
+        }
+        if has_clash || !are_files(&values) {
             axes.push(table([("name", name.into()), ("values", values.into())]));
             continue;
         }
@@ -52,6 +59,29 @@ pub(super) fn render(run: &Run, base: &Path) -> Result<String, Failure> {
     job.extend([("input".to_owned(), inputs.into()), ("axis".to_owned(), axes.into())]);
     job.retain(|_, value| value.as_array().is_none_or(|list| !list.is_empty()));
     toml::to_string(&job).map_err(Failure::failed)
+}
+
+fn are_files(values: &[String]) -> bool {
+    values.iter().all(|value| Path::new(value).is_file())
+}
+
+/// Explains why a list that has files or folders is treated as text.
+fn partly_files(values: &[String]) -> Option<String> {
+    let other = values.iter().find(|value| !Path::new(value).is_file())?;
+    let existing = values.iter().find(|value| Path::new(value).exists())?;
+    Some(format!(
+        "warning: `{other}` is not a file, so the values of its list are only text, and \
+         `{existing}` is not sent unless --input names it"
+    ))
+}
+
+/// Whether two of the lists have a file with the same name.
+fn share_a_name<'a>(mut lists: impl Iterator<Item = &'a Vec<String>>) -> bool {
+    let mut seen = BTreeSet::new();
+    lists.any(|list| {
+        let names: BTreeSet<_> = list.iter().map(|it| Path::new(it).file_name()).collect();
+        names.into_iter().any(|name| !seen.insert(name))
+    })
 }
 
 fn table<const N: usize>(entries: [(&str, Value); N]) -> Value {
@@ -90,7 +120,9 @@ fn lists(words: &[String]) -> Result<Vec<Vec<String>>, Failure> {
 
 /// The name of the command's program.
 fn name(words: &[String]) -> String {
-    let program = words.iter().flat_map(|word| word.split_whitespace()).next().unwrap_or_default();
+    let program =
+        words.iter().flat_map(|word| word.split_whitespace()).find(|word| !word.contains('='));
+    let program = program.unwrap_or_default();
     let name = program.rsplit('/').next().unwrap_or_default().chars();
     let name: String =
         name.filter(|it| it.is_alphanumeric() || "._-".contains(*it)).take(30).collect();
@@ -140,7 +172,11 @@ fn shared_inputs(
     let parts = words
         .iter()
         .flat_map(|it| it.split(|it: char| it.is_whitespace() || "'\"=<>|;&()".contains(it)));
-    let named = words.iter().map(String::as_str).chain(parts).map(plain);
+    let quoted = words.iter().flat_map(|word| word.split(['\'', '"']));
+    let protected: Vec<String> = words.iter().map(|word| word.replace("\\ ", "\0")).collect();
+    let escaped = protected.iter().flat_map(|word| word.split(' ')).map(|it| it.replace('\0', " "));
+    let named = words.iter().map(String::as_str).chain(parts).chain(quoted);
+    let named = named.map(plain).chain(escaped.map(|it| plain(&it)));
     // An earlier run may have left an output here, which a program might append to.
     let is_input =
         |it: &String| path::check(it).is_ok() && Path::new(it).is_file() && !outputs.contains(it);

@@ -21,24 +21,25 @@ pub(crate) fn environment_is_reproducible_and_has_its_own_prefix_and_glibc() -> 
         .unwrap();
     let digest = |flags: &[&str]| {
         let reply = lab.succeed(&[&["image", "environment.yml", "--json"], flags].concat());
-        serde_json::from_str::<serde_json::Value>(&reply).unwrap()["digest"].take()
+        serde_json::from_str::<serde_json::Value>(&reply).unwrap()["blake3"].take()
     };
     let first = digest(&[]);
     assert!(first.is_string());
     fs::remove_dir_all(lab.path("cache/manyhands/images")).unwrap();
     assert_eq!(digest(&["--fresh"]), first);
-    let script = "echo {} | gzip | file -b --mime-type -; echo $CONDA_PREFIX; \
+    let script = "echo {} | gzip | /usr/bin/file -b --mime-type -; echo $CONDA_PREFIX; \
                   grep -c 'GNU C Library.* 2[.]34' $(grep -m 1 -o '/.*/libc.so.6' /proc/self/maps)";
     let printed = lab.succeed(&["run", "--hosts", "lab", script, ":::", "1"]);
     assert_eq!(printed, "application/gzip\n/opt/env\n1\n");
     Ok(())
 }
 
+/// The expected line is what R 4.5 prints when the scripts run by hand.
 pub(crate) fn bootstrap_example_gives_rs_own_interval() -> Result<(), String> {
     needs_full_run()?;
     let lab = start()?;
     lab.succeed(&["submit", &example("bootstrap/job.toml").to_string_lossy()]);
     let interval = text_of(&lab.finish(JobNumber(2)), "stdout");
-    assert_eq!(interval, "INTERVAL");
+    assert_eq!(interval, "20000 samples: -6.973 to -4.162 mpg per 1000 lb\n");
     Ok(())
 }

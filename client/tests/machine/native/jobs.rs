@@ -3,7 +3,7 @@
 use std::fs;
 
 use super::{HEADER, Lab, text_of};
-use crate::grid::{JobNumber, files};
+use crate::grid::JobNumber;
 use crate::process::{assert_fails, stderr, stdout};
 
 pub(crate) fn run_prints_each_values_output_in_order() -> Result<(), String> {
@@ -16,6 +16,14 @@ pub(crate) fn run_prints_each_values_output_in_order() -> Result<(), String> {
     fs::write(lab.path("b.txt"), "d\nc\n").unwrap();
     let sorted = lab.succeed(&[&run[..], &["sort", "{}", ":::", "a.txt", "b.txt"]].concat());
     assert_eq!(sorted, "a\nb\nc\nd\n");
+    let pairs = ["cat {1} {2}", ":::", "a.txt", "b.txt", ":::", "a.txt"];
+    assert_eq!(lab.succeed(&[&run[..], &pairs].concat()), "b\na\nb\na\nd\nc\nb\na\n");
+    let typo = lab.command(&[&run[..], &["--print", "cat", ":::", "a.txt", "c.txt"]].concat());
+    assert!(stderr(&typo).contains("`c.txt` is not a file"), "{typo:?}");
+    fs::write(lab.path("my script"), "echo hello").unwrap();
+    for script in ["bash 'my script'", "bash my\\ script"] {
+        assert_eq!(lab.succeed(&[&run[..], &[script]].concat()), "hello\n");
+    }
     let output = lab.command(&[&run[..], &["echo {}; test {} = 1", ":::", "1", "2"]].concat());
     assert_fails(&output, 1, "exited with code 1");
     assert_eq!(stdout(&output), "1\n");
@@ -28,7 +36,7 @@ pub(crate) fn failures_name_their_cause() -> Result<(), String> {
     lab.fails_with("cat missing | sort; echo wrong", "", "missing: No such file");
     lab.fails_with("echo $(Rscript -e 1)", "", "Rscript: command not found");
     lab.fails_with("probe wait > a & echo left", "outputs = ['a']", "still being written");
-    lab.fails_with("echo 1 > b", "outputs = ['a']", "`a`");
+    lab.fails_with("printf '#!/bin/sh\\r\\n' > a; chmod +x a; ./a", "", "end with CR LF");
     Ok(())
 }
 
@@ -45,7 +53,7 @@ pub(crate) fn workflow_mixes_commands_and_modules() -> Result<(), String> {
     let results = lab.finish(job);
     let tests = results.iter().filter(|(name, _)| name.ends_with("result.txt"));
     let lines: usize = tests.map(|(_, text)| String::from_utf8_lossy(text).lines().count()).sum();
-    assert_eq!(text_of(&lab.finish(JobNumber(job.0 + 1)), "lines.txt"), format!("{lines}\n"));
+    assert_eq!(text_of(&results, "lines.txt"), format!("{lines}\n"));
     Ok(())
 }
 
@@ -57,10 +65,7 @@ pub(crate) fn image_is_unpacked_once_and_results_are_reused_with_a_seed() -> Res
         results.into_iter().find(|(name, _)| name.ends_with("stdout")).unwrap().1
     };
     assert_ne!(first_output(&lab, 1, ""), first_output(&lab, 2, ""));
-    let unpacked = files(&lab.path("ada/native-jobs/images"));
-    let shells: Vec<&String> = unpacked.keys().filter(|it| it.ends_with("bin/bash")).collect();
-    let [shell] = shells[..] else { panic!("{shells:?}") };
-    let shell = lab.path("ada/native-jobs/images").join(shell);
+    let [shell] = lab.find("ada", "*/bin/bash").try_into().unwrap();
     let inode = || std::os::unix::fs::MetadataExt::ino(&shell.metadata().unwrap());
     let (_open, before) = (fs::File::open(&shell), inode());
     lab.stop_worker("ada");
@@ -78,22 +83,21 @@ pub(crate) fn quorum_compares_declared_outputs_and_blames_nobody() -> Result<(),
     assert_eq!(text_of(&lab.finish(job), "same.txt"), "42\n");
     let receipt = lab.ok(&["receipt", &job.0.to_string()]);
     assert!(receipt.contains("only its declared outputs were compared"), "{receipt}");
-    assert_eq!(lab.paid(job), 0);
     let keys =
         "quorum.size = 2\noutputs = ['*.txt']\naxis = [{ name = 'n', values = [1, 2, 3, 4] }]";
     lab.fails_with(script, keys, "differ in `out/log.txt`;");
     for name in ["ada", "bob"] {
         let host = lab.host(name);
-        assert_eq!((&host["state"], &host["invalid"]), (&"active".into(), &0.into()), "{host}");
+        assert!(host["suspended"] == false && host["invalid"] == 0, "{host}");
+        assert_eq!(host["credit_micro"], 0);
     }
     Ok(())
 }
 
 pub(crate) fn receipt_says_that_one_result_was_not_checked() -> Result<(), String> {
     let lab = Lab::start()?;
-    let job = lab.submit_script("probe fork spin 500 | cat", "");
-    let unit = lab.ended(job).remove(0);
-    assert!(unit["cpu_ms"].as_u64().unwrap() >= 1_000, "both processes count: {unit}");
+    let job = lab.submit_script("echo 42", "");
+    lab.finish(job);
     let receipt = lab.ok(&["receipt", &job.0.to_string()]);
     assert!(receipt.contains("no second host repeated it"), "{receipt}");
     Ok(())
@@ -115,6 +119,16 @@ pub(crate) fn check_names_the_outputs_that_differ() -> Result<(), String> {
     Ok(())
 }
 
+pub(crate) fn cpu_time_includes_processes_that_nobody_waits_for() -> Result<(), String> {
+    let lab = Lab::empty()?;
+    let command = "command = '(setsid probe fork spin 300 &) | cat'";
+    fs::write(lab.path("job.toml"), format!("{HEADER}{command}")).unwrap();
+    let report = lab.succeed(&["check", "job.toml", "--json"]);
+    let report: serde_json::Value = serde_json::from_str(&report).unwrap();
+    assert!(report["cpu_ms"].as_u64().unwrap() >= 600, "{report}");
+    Ok(())
+}
+
 pub(crate) fn default_worker_and_another_scientists_job_do_not_meet() -> Result<(), String> {
     let mut lab = Lab::start()?;
     let invite = lab.invite(&["--group", "lab"]);
@@ -127,7 +141,7 @@ pub(crate) fn default_worker_and_another_scientists_job_do_not_meet() -> Result<
     let own = lab.submit_script("echo ran", "axis = [{ name = 'n', values = [1, 2, 3, 4] }]");
     lab.finish(own);
     lab.finish(lab.submit(&lab.mersenne(127)));
-    assert_eq!(lab.job(JobNumber(1))["counts"]["waiting"], 1);
+    assert_eq!(lab.job(JobNumber(1))["units"]["waiting"], 1);
     assert!(as_other(&["why", "1"]).contains("native job"));
     assert!(!lab.path("bob/native-jobs").exists());
     Ok(())

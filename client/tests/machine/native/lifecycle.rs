@@ -96,7 +96,7 @@ pub(crate) fn wide_unit_gets_all_slots_and_never_shares_them() -> Result<(), Str
         [wide, narrow].iter().all(|job| lab.job(*job)["ended_at_ms"].is_u64())
     });
     for job in [wide, narrow] {
-        assert!(lab.ended(job).iter().all(|unit| unit["state"] == "done"));
+        assert_eq!(lab.job(job)["units"]["done"], 2);
     }
     Ok(())
 }

@@ -1,9 +1,10 @@
 //! Each limit holds for all of a unit's processes together.
 
+use std::path::PathBuf;
+
 use manyhands_test_support::trial::needs_full_run;
 
 use super::{HEADER, Lab, text_of};
-use crate::grid::files;
 
 pub(crate) fn memory_is_summed_over_processes_and_retry_raises_it() -> Result<(), String> {
     let lab = Lab::start()?;
@@ -53,8 +54,7 @@ pub(crate) fn scratch_space_is_limited_and_freed() -> Result<(), String> {
     for script in scripts {
         lab.fails_with(script, "", "limit of 8 MiB of scratch space");
     }
-    let left = files(&lab.path("ada/native-jobs/runner"));
-    assert_eq!(left.keys().filter(|name| name.contains("scratch")).count(), 0, "{:?}", left.keys());
+    assert_eq!(lab.find("ada", "*/slot-*/scratch"), [] as [PathBuf; 0]);
     Ok(())
 }
 
@@ -92,6 +92,6 @@ pub(crate) fn image_above_the_hosts_limit_is_refused() -> Result<(), String> {
     std::fs::File::create(lab.path("root/zeros")).unwrap().set_len(40 << 20).unwrap();
     let unit = format!("{}/0", lab.submit_script("echo ran", "").0);
     lab.wait_until(|grid| grid.ok(&["why", &unit]).contains("`images` setting is 30 MiB"));
-    assert_eq!(files(&lab.path("ada/native-jobs")).keys().find(|it| it.contains("zeros")), None);
+    assert_eq!(lab.find("ada", "*/zeros"), [] as [PathBuf; 0]);
     Ok(())
 }

@@ -188,7 +188,8 @@ fn untainted_chains(unit: &WorkUnit, hosts: &BTreeMap<HostId, Host>) -> BTreeSet
 
 /// The credit that a replica earns if it is valid.
 pub(super) fn pay(replica: &Replica, job: &Job) -> MicroCredits {
-    credit::claim(replica.usage().unwrap_or_default().work, job.policy.cpu_ms_max.0)
+    let usage = replica.usage().filter(|_| !job.requirement.kind.is_native());
+    credit::claim(usage.unwrap_or_default().work, job.policy.cpu_ms_max.0)
 }
 
 /// Whether the replica was leased in its host's current epoch.

@@ -306,7 +306,9 @@ fn report(
                 )),
             }
         }
-        End::Failed(code, message) => failure(AppErrorKind::Exit(code.into()), message),
+        End::Failed(code, message) => {
+            failure(AppErrorKind::Exit(code.into()), message + hint(&log))
+        }
         End::Exceeded(resource) => {
             let (limit, message) = describe(resource, limits);
             failure(AppErrorKind::Limit(limit), message)
@@ -328,6 +330,17 @@ fn report(
         ..Usage::default()
     };
     Some(RunReport { outcome, usage, state_hash: None, log, left })
+}
+
+/// Explains the messages with which bash fails to run a script.
+fn hint(log: &str) -> &'static str {
+    let causes = ["required file not found", "bad interpreter", "\\r'"];
+    match causes.iter().any(|cause| log.contains(cause)) {
+        true => {
+            " (the image lacks the program in a script's `#!` line, or its lines end with CR LF)"
+        }
+        false => "",
+    }
 }
 
 /// The kind and the text of an exceeded limit. The engine knows the text for CPU time.
