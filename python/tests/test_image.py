@@ -16,6 +16,7 @@ import time
 import uuid
 import warnings
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import redirect_stderr
 from pathlib import Path
 
 import joblib
@@ -240,3 +241,28 @@ def test_refused_options(create, options, kind, message):
 def test_failed_build_is_reported(lab, tmp_path):
     with pytest.raises(RuntimeError, match="cannot build the image .* no Linux program"):
         lab.grid(image=tmp_path)
+
+
+def fake_program(folder, monkeypatch, script):
+    program = folder / "manyhands"
+    program.write_text(f"#!/bin/sh\n{script}\n")
+    program.chmod(0o755)
+    monkeypatch.setenv("MANYHANDS", str(program))
+
+
+def test_slow_build_is_announced(lab, tmp_path, monkeypatch):
+    """The build ends when the notice arrives in its pipe."""
+    os.mkfifo(tmp_path / "pipe")
+    fake_program(tmp_path, monkeypatch, f"head -n 1 {tmp_path}/pipe > {tmp_path}/notice")
+    monkeypatch.setattr("manyhands._image.NOTICE_SECONDS", 0)
+    with open(os.open(tmp_path / "pipe", os.O_RDWR), "w") as pipe, redirect_stderr(pipe):
+        lab.grid().shutdown()
+    assert (tmp_path / "notice").read_text().startswith("building the image small.yml; ")
+
+
+def test_private_grid_says_what_the_machine_lacks(tmp_path, monkeypatch):
+    finding = '[{"name": "native jobs", "ok": false, "detail": "bubblewrap is missing"}]'
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    fake_program(tmp_path, monkeypatch, f"echo '{finding}'; exit 1")
+    with pytest.raises(RuntimeError, match="`image` needs native jobs, but bubblewrap is missing"):
+        Grid.local(image=IMAGES / "small.yml")
