@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import collections
 import csv
 import json
 import os
@@ -26,7 +27,8 @@ _YEAR_MINUTES = 365 * 24 * 60
 
 
 class Batch:
-    def __init__(self, name: str, folder: Path) -> None:
+    def __init__(self, name: str, folder: Path, units: list[Unit]) -> None:
+        """Prepares for the `units`, each of which must then be added."""
         self.name = name
         self.folder = folder
         self.job_file = folder / "job.toml"
@@ -37,6 +39,8 @@ class Batch:
         self.size = 0
         self._large: list[list[str]] = []
         self._links: dict[str, str] = {}
+        self._common = _common_files(units)
+        self._archives: dict[str, str] = {}
         folder.mkdir()
 
     def add(self, unit: Unit) -> None:
@@ -50,15 +54,27 @@ class Batch:
         large = [path for path in by_size if sizes[path] >= _LARGE_BYTES]
         links = [self._link(path) for path in large]
         places = [shlex.join(["place", link, remote(path)]) for link, path in zip(links, large)]
+        small = unit.selection.files.difference(large)
+        if common := self._common.get(unit.job.name):
+            links.append(self._common_archive(unit.job.name))
+            places.append(f"tar -xf {links[-1]}")
+            small -= common
         folders = unit.selection.folders | {os.path.dirname(path) for path in large}
         _archive.write(
             self.folder / f"unit-{self.size}.tar",
-            Selection(unit.selection.files.difference(large), folders),
+            Selection(small, folders),
             {**unit.generated, "large.sh": os.fsencode("\n".join(places))},
         )
         self._large.append(links)
         self.open[self.size] = unit
         self.size += 1
+
+    def _common_archive(self, rule: str) -> str:
+        if rule not in self._archives:
+            name = f"common-{len(self._archives)}.tar"
+            _archive.write(self.folder / name, Selection(self._common[rule]), {})
+            self._archives[rule] = name
+        return self._archives[rule]
 
     def _link(self, path: str) -> str:
         """Gives a file a plain name, which needs no escaping in a table."""
@@ -118,6 +134,19 @@ class Batch:
 
     def remove(self) -> None:
         shutil.rmtree(self.folder, ignore_errors=True)
+
+
+def _common_files(units: list[Unit]) -> dict[str, set[str]]:
+    """The small files that all jobs of a rule get, which are packed once."""
+    common: dict[str, set[str]] = {}
+    for unit in units:
+        files = unit.selection.files
+        common[unit.job.name] = common.get(unit.job.name, files) & files
+    counts = collections.Counter(unit.job.name for unit in units)
+    return {
+        rule: {path for path in files if _size(path) < _LARGE_BYTES}
+        for rule, files in common.items() if counts[rule] > 1
+    }
 
 
 def _quote(text: str) -> str:

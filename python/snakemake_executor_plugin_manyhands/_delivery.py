@@ -24,9 +24,9 @@ def deliver(unit: Unit, result: Path | str, warn: Warnings) -> None:
     try:
         if isinstance(result, str):
             result = _messages.printable(result.removeprefix("failed: "))
-            for log in (log for job in unit.members for log in job.log):
-                if not os.path.isdir(log):
-                    Path(log).write_text(f"{result}\n", encoding="utf-8")
+            logs = [it.path for it in unit.returned if it.kind is Kind.LOG]
+            for log in logs + unit.omitted_logs:
+                Path(log).write_text(f"{result}\n", encoding="utf-8")
             raise JobFailure(_messages.explain(unit, result, result))
         with tarfile.open(result, "r:") as archive:
             _install(unit, Result(archive), warn)

@@ -163,7 +163,7 @@ class Dispatcher:
 
     def _submit(self, units: list[Unit]) -> None:
         serial = next(self._serials)
-        batch = Batch(f"{self._prefix}{serial}", self._workspace.path(f"batch-{serial}"))
+        batch = Batch(f"{self._prefix}{serial}", self._workspace.path(f"batch-{serial}"), units)
         for unit in units:
             if self._is_closed:
                 return
@@ -237,6 +237,8 @@ class Dispatcher:
             job = self._persist(lambda: self._client.job(batch.number))
             counts = job["units"]
             is_over = job["ended_at_ms"] is not None
+            if job["waits_for"]:
+                self._warn(f"The grid is {job['waits_for']}")
             if not is_over and counts["waiting"] + counts["open"] >= len(batch.open):
                 return False
             results = self._persist(lambda: self._client.fetch(batch.number, folder))

@@ -8,11 +8,7 @@ from typing import Any
 from snakemake_interface_common.exceptions import WorkflowError
 from snakemake_interface_executor_plugins.executors.base import SubmittedJobInfo
 from snakemake_interface_executor_plugins.executors.real import RealExecutor
-from snakemake_interface_executor_plugins.settings import (
-    DeploymentMethod,
-    ExecMode,
-    SharedFSUsage,
-)
+from snakemake_interface_executor_plugins.settings import ExecMode
 
 from ._errors import JobFailure
 
@@ -24,6 +20,7 @@ class Executor(RealExecutor):  # type: ignore[misc]
         from snakemake.utils import min_version
 
         min_version(_SNAKEMAKE_MIN)
+        from ._adjust import adjust
         from ._dispatcher import Dispatcher
         from ._planner import Planner
         from ._workspace import Workspace
@@ -31,11 +28,7 @@ class Executor(RealExecutor):  # type: ignore[misc]
         workflow = self.workflow
         if workflow.remote_execution_settings.immediate_submit:
             raise WorkflowError("--immediate-submit cannot be used with --executor manyhands")
-        # The plugin moves the files, so Snakemake must check, touch and protect the outputs here.
-        workflow.storage_settings.shared_fs_usage = frozenset(
-            [SharedFSUsage.INPUT_OUTPUT, SharedFSUsage.STORAGE_LOCAL_COPIES]
-        )
-        self._keep_python_rules_local()
+        adjust(workflow)
         self._workspace = Workspace()
         self._planner = Planner(workflow, self.executor_settings, self._workspace)
         self._dispatcher = Dispatcher(
@@ -44,22 +37,6 @@ class Executor(RealExecutor):  # type: ignore[misc]
             on_end=self._report,
             on_crash=lambda error: workflow.scheduler.executor_error_callback(error),
         )
-
-    def _keep_python_rules_local(self) -> None:
-        """A `run:` block is a function of this process, with its modules and global variables."""
-        rules = [
-            rule for rule in self.workflow.rules
-            if (rule.is_run or rule.is_cwl or rule.is_handover)
-            and not self.workflow.is_local(rule)
-        ]
-        if rules:
-            names = [rule.name for rule in rules]
-            self.workflow.localrules(*names)
-            self.logger.info(f"These rules need Snakemake itself, and run here: {', '.join(names)}")
-        # Without a shared file system, Snakemake does not install the local rules' environments.
-        if DeploymentMethod.CONDA in self.workflow.deployment_settings.deployment_method:
-            self.dag.update_conda_envs()
-            self.dag.create_conda_envs()
 
     def run_jobs(self, jobs: list[Any]) -> None:
         units = []

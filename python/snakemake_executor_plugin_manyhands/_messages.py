@@ -50,6 +50,10 @@ def explain(unit: Unit, failure: str, output: str) -> str:
             f"The job ran in {image_name(unit.shape.image)}, not with this machine's software. "
             "List what it needs in the rule's `conda:` file, or in that of --manyhands-image."
         )
+    if "raise `memory`" in failure:
+        lines.append("Raise the rule's `mem_mb`, or use `--default-resources mem_mb=N`.")
+    if "`limits.cpu`" in failure:
+        lines.append("Raise the rule's `runtime`.")
     if _NO_NETWORK.search(output):
         lines.append("Units have no network. Add `localrule: True` to a rule that downloads.")
     if unsent := _unsent(unit, output):

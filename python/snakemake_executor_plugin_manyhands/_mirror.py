@@ -19,6 +19,7 @@ ROOT = f"{TOP}/mirror"
 
 # These belong to the image, unless a job declares a path in them.
 _SYSTEM = ("bin", "dev", "etc", "lib", "lib64", "opt/env", "proc", "sbin", "sys", "usr", "var/tmp")
+_FIXED = {"/", os.devnull}
 
 # A path starts a word, or follows an option such as `-I`.
 _BEFORE = r"(?:(?<![\w.~/*})\]])|(?<=(?<![\w./-])-[A-Za-z]))"
@@ -44,7 +45,7 @@ def local(path: str) -> str:
 class Mirror:
     def __init__(self, declared: Iterable[str]) -> None:
         """Translates the `declared` absolute paths, and others that start in a local folder."""
-        self._known = {_anchor(path) for path in declared if os.path.isabs(path)} - {"/"}
+        self._known = {_anchor(path) for path in declared if os.path.isabs(path)} - _FIXED
         known = map(re.escape, sorted(self._known, key=lambda path: (-len(path), path)))
         starts = "|".join([*known, _TWO_NAMES])
         self._pattern = re.compile(f"{_BEFORE}(?!{ROOT}/)(?:{starts}){_AFTER}")

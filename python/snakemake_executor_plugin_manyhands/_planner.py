@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import os
+import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
@@ -24,8 +25,8 @@ from ._settings import ExecutorSettings, quorum
 from ._unit import Kind, Returned, Shape, Unit, members
 from ._workspace import Workspace
 
-# Snakemake derives the default memory from the size of the inputs. Above its minimum, rounding up
-# lets such jobs share a grid job.
+# Rules often derive their memory from the size of the inputs. Rounding it up lets such jobs share
+# a grid job.
 _EXACT_MEMORY_MB = 1_024
 _MEMORY_STEP_MB = 250
 
@@ -96,7 +97,7 @@ class Planner:
 
     def _check(self, job: Any) -> None:
         if job.is_run or job.is_cwl or job.is_template_engine:
-            raise JobFailure(f"rule {job.name} must run on this machine: remove its `group:`")
+            raise JobFailure(f"rule {job.name} must run here, so it cannot use a pipe or service")
         if any(job.resources.get(name) for name in ("gpu", "gpus", "nvidia_gpu")):
             raise JobFailure(f"rule {job.name} needs a GPU, which no unit has: make it local")
         if job.benchmark and self._is_replicated:
@@ -112,7 +113,7 @@ class Planner:
         if len(images) > 1:
             names = ", ".join(sorted({member.name for member in recordings}))
             raise JobFailure(
-                f"the rules {names} share a group or a pipe, so they need the same `conda:` file"
+                f"the rules {names} share a pipe or service, so they need the same `conda:` file"
             )
         memory = _number(job, "mem_mb")
         if memory is not None and memory > _EXACT_MEMORY_MB:
@@ -174,7 +175,9 @@ def _named(job: Any, recording: Recording, mirror: Mirror) -> Iterator[str]:
         yield from _words.in_script(script.path, mirror.text(script.source))
         yield from map(mirror.text, _words.in_value([script.origin, list(job.params)]))
         config = job.rule.run_func.__globals__["config"]
-        yield from map(mirror.text, _words.in_config(config, script.source))
+        if "config" in script.source:
+            keys = {*re.findall(r"[\w-]+", script.source), *job.wildcards}
+            yield from map(mirror.text, _words.in_config(config, keys))
 
 
 def _written(job: Any) -> list[Any]:
@@ -182,7 +185,7 @@ def _written(job: Any) -> list[Any]:
 
 
 def _absolute(paths: Iterable[Any]) -> Iterator[str]:
-    return (os.path.abspath(str(path)) for path in paths)
+    return (os.path.abspath(str(path)) for path in paths if path != os.devnull)
 
 
 def _number(job: Any, resource: str) -> int | None:

@@ -96,7 +96,7 @@ def _arguments(job: Any, mirror: Mirror) -> dict[str, Any]:
 
     def parameter(value: Any) -> Any:
         if isinstance(value, TBDString):
-            raise JobFailure("a parameter depends on a file of the same group; remove `group:`")
+            raise JobFailure("a parameter depends on a file that does not exist yet")
         return mirror.value(value)
 
     resources = job.resources._clone()

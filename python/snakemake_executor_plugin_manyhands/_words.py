@@ -45,12 +45,14 @@ def in_value(value: Any) -> Iterator[str]:
             yield from in_value(item)
 
 
-def in_config(config: Any, script: str) -> Iterator[str]:
-    """The values of the keys that a script mentions."""
-    if isinstance(config, dict) and "config" in script:
-        for key, value in config.items():
-            if re.search(rf"(?<!\w){re.escape(str(key))}(?!\w)", script):
-                yield from in_value(value)
+def in_config(config: Any, keys: set[str]) -> Iterator[str]:
+    """Descends only by `keys`, so that a job does not get the files of all samples."""
+    if not isinstance(config, dict):
+        yield from in_value(config)
+        return
+    for key, value in config.items():
+        if str(key) in keys:
+            yield from in_config(value, keys)
 
 
 def _quoted(text: str) -> Iterator[str]:

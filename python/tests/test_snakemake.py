@@ -75,6 +75,7 @@ FEATURES = r"""
     rule python:
         input: "out/script"
         output: "out/python"
+        group: "pair"
         run:
             shell("echo {config[mark]} | cat {input} - > {output}")
 
@@ -93,13 +94,13 @@ FEATURES = r"""
         shell: "echo early > {output}"
 
     rule late:
-        input: "out/early"
+        input: "out/early", "/dev/null"
         output: "out/grouped"
         group: "pair"
         shell: "cat {input} {input} > {output}"
 
     rule large:
-        input: "data/{name}.bin", "data/shared.bin"
+        input: "data/{name}.bin", "data/shared.bin", "data/words.txt"
         output: "out/large-{name}"
         shell: "cksum {input} > {output}"
 
@@ -221,6 +222,7 @@ def test_failures_name_their_causes_and_keep_their_logs(project):
         "\nto the terminal\n",
         "An output of rule good contains absolute paths",
         "the command exited with code 7",
+        "Raise the rule's `mem_mb`",
         "The job did not get secret.dat",
         "git: command not found\nThe job ran in the base image",
         "the command did not write the output out/absent",

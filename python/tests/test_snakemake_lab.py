@@ -153,6 +153,9 @@ def lab(tmp_path_factory):
     finally:
         for name in list(lab.processes):
             lab.kill(name)
+        # The workers' images may have gigabytes.
+        for name in ("grid", *WORKERS):
+            shutil.rmtree(lab.folder / name, ignore_errors=True)
 
 
 @pytest.fixture
