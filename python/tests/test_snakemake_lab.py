@@ -47,7 +47,7 @@ class Lab:
             invite = self.manyhands("invite", "--data", "grid", "--group", "lab")
             (self.folder / f"{name}.toml").write_text(
                 f'data_dir = "{self.folder / name}"\nalways = true\nlan = false\nslots = 2\n'
-                f'peers.mode = "off"\n[[project]]\ninvite = "{invite}"\n'
+                f'priority = "inherited"\npeers.mode = "off"\n[[project]]\ninvite = "{invite}"\n'
                 f'native.signers = ["{self.manyhands("key")}"]\n'
             )
             self.start(name)
