@@ -16,7 +16,6 @@ mod worker;
 
 // Types and functions.
 
-pub use self::native::NATIVE_PROFILE;
 pub use self::replicates::Replicate;
 pub use crate::account::quota::Reached as ExceededQuota;
 pub use crate::account::rank::Rank as AdminRole;
@@ -35,7 +34,7 @@ pub use crate::base::uptime::Uptime;
 pub use crate::host::Standing as TrustRecord;
 pub use crate::host::membership::{Admission, FirstCode, Membership, PendingChange, UNDO_PERIOD};
 pub use crate::job::native::{
-    CORES_MAX, IMAGE_BYTES_MAX, Isa, NativeApp, NativeOffer, SIGNERS_MAX,
+    CORES_MAX, IMAGE_BYTES_MAX, Isa, NATIVE_PROFILE, NativeApp, NativeOffer, SIGNERS_MAX,
 };
 pub use crate::job::restrictions::{HostChoice, RestrictionError, RestrictionKeys, Restrictions};
 pub use crate::job::withdrawal::Withdrawals;

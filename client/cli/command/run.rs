@@ -1,11 +1,10 @@
 //! `manyhands run`: run a command line over lists of values, without a job file.
 
+mod args;
 mod job_text;
 
 use std::io::{self, IsTerminal as _, Write as _};
-use std::path::PathBuf;
 
-use clap::Args;
 use manyhands::download;
 use manyhands::session::Session;
 use manyhands::submission;
@@ -16,6 +15,7 @@ use manyhands_proto::convert::canonical_outputs;
 use manyhands_proto::v1;
 use manyhands_proto::v1::unit_outputs::End;
 
+pub(crate) use self::args::Run;
 use super::fetch::Fetch;
 use super::submit::{Loaded, read_workflow};
 use super::watch;
@@ -23,51 +23,6 @@ use crate::context::Context;
 use crate::failure;
 use crate::operator::GridArgs;
 use crate::progress::Progress;
-
-/// Run a Linux command for each of a list of values, on machines that allow your native jobs
-///
-/// `{}` stands for the value, and is appended if the command lacks it. Several lists give every
-/// combination, as `{1}`, `{2}` and so on. `:::: FILE` reads a list from the lines of a file.
-/// A command that is one quoted word is a bash script. Files in this folder that the command or
-/// the values name are sent along. It waits, and prints the units' standard output in their order.
-#[derive(Debug, Args)]
-#[command(after_help = "Example: manyhands run --hosts lab Rscript boot.R {} ::: 1 2 3")]
-pub(crate) struct Run {
-    /// A conda environment or lock file, a root folder, or an exported container [default:
-    /// environment.yml if this folder has one, or else only bash and the usual tools]
-    #[arg(long, value_name = "FILE")]
-    image: Option<PathBuf>,
-    /// Also send this file or folder; can be repeated
-    #[arg(long, value_name = "PATH")]
-    input: Vec<String>,
-    /// Fetch the files with this name or pattern; can be repeated
-    #[arg(long, value_name = "PATTERN")]
-    output: Vec<String>,
-    /// The folder for those files [default: job-ID]
-    #[arg(long, value_name = "DIR", requires = "output")]
-    to: Option<PathBuf>,
-    /// Cores for each unit [default: 1]
-    #[arg(long, value_name = "N")]
-    cores: Option<u16>,
-    /// Memory for each unit [default: 1 GiB for each core]
-    #[arg(long, value_name = "SIZE")]
-    memory: Option<String>,
-    /// Run only on this group of hosts, and trust a single result
-    #[arg(long, value_name = "GROUP")]
-    hosts: Option<String>,
-    /// The number of volunteers whose results must agree [default: 2, or 1 with --hosts]
-    #[arg(long, value_name = "N")]
-    quorum: Option<u8>,
-    /// Only submit the job, and print its number
-    #[arg(long)]
-    detach: bool,
-    /// Only print the job file, which you can edit and submit
-    #[arg(long, conflicts_with = "detach")]
-    print: bool,
-    /// The command, followed by `::: VALUE...` for each list
-    #[arg(value_name = "COMMAND", required = true, trailing_var_arg = true)]
-    words: Vec<String>,
-}
 
 impl Run {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {

@@ -103,6 +103,10 @@ const SKIPPED: &[(&str, &str)] = &[
         "manyhands worker install --join INVITE --native KEY",
         "it changes the machine; `service` runs it without starting anything",
     ),
+    (
+        "snakemake --executor manyhands --jobs 500 --manyhands-hosts lab",
+        "it needs Snakemake; the Python package's tests run it",
+    ),
     ("manyhands update", NEEDS_RELEASE),
     ("manyhands update --undo", "it needs a release; `updating` makes some"),
     ("deploy/release.sh --key minisign.key", "it builds the program; `deploy/check.sh` packs one"),

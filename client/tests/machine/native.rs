@@ -162,6 +162,12 @@ fn text_of(files: &BTreeMap<String, Vec<u8>>, name: &str) -> String {
     String::from_utf8_lossy(bytes).into_owned()
 }
 
+/// The number of this machine's cores, unless it has only one.
+fn several_cores() -> Result<usize, String> {
+    let cores = std::thread::available_parallelism().unwrap().get();
+    if cores > 1 { Ok(cores) } else { Err("this machine has one core".to_owned()) }
+}
+
 fn descendants(parent: Pid) -> Vec<Pid> {
     children(parent).into_iter().flat_map(|it| descendants(it).into_iter().chain([it])).collect()
 }

@@ -3,15 +3,10 @@
 use crate::base::limits::MEMORY_BYTES_MAX;
 use crate::job::manifest::Draft;
 use crate::job::manifest::output_pattern::STDOUT;
-use crate::job::manifest::profile::NATURAL_ORDER;
 use crate::job::native::{NATIVE_MEMORY_BYTES_MAX, NativeApp};
 use crate::job::requirement::Kind;
 use crate::query::Assurance;
 use crate::worker::memory::MemoryBudget;
-
-/// The profile of every native job. No host offers it as a sandbox profile, so even a coordinator
-/// that does not know such jobs would lease none.
-pub const NATIVE_PROFILE: u32 = NATURAL_ORDER + 1;
 
 impl Kind {
     /// What the program needs, if it is native.

@@ -3,7 +3,10 @@
 use std::collections::BTreeSet;
 
 use crate::base::key::Key;
-use crate::job::requirement::Misfit;
+
+/// The profile of every native job, which no sandbox profile may reuse. No host offers it, so even
+/// a coordinator that does not know such jobs would lease none.
+pub const NATIVE_PROFILE: u32 = 8;
 
 /// The most cores of one unit.
 pub const CORES_MAX: u16 = 1_024;
@@ -62,34 +65,6 @@ impl Isa {
         match self {
             Self::X86_64 => "x86_64",
             Self::Aarch64 => "aarch64",
-        }
-    }
-}
-
-impl NativeOffer {
-    /// Checks that the host runs native jobs with this signer.
-    ///
-    /// # Errors
-    /// The owner has not listed the key.
-    pub fn accepts(&self, signer: &Key) -> Result<(), Misfit> {
-        if self.signers.contains(signer) { Ok(()) } else { Err(Misfit::Signer) }
-    }
-
-    /// Checks that the host has the processor and memory that a unit needs.
-    ///
-    /// # Errors
-    /// The first requirement that it does not meet.
-    pub fn fits(&self, app: NativeApp, needed_bytes: u64) -> Result<(), Misfit> {
-        if app.isa != self.isa {
-            Err(Misfit::Isa)
-        } else if app.is_pinned && !self.has_pinned_level {
-            Err(Misfit::CpuLevel)
-        } else if app.cores > self.cores {
-            Err(Misfit::Cores { needed: app.cores, offered: self.cores })
-        } else if needed_bytes > self.memory_bytes {
-            Err(Misfit::Memory { needed_bytes, offered_bytes: self.memory_bytes })
-        } else {
-            Ok(())
         }
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use crate::base::key::Key;
 use crate::base::size::Size;
 use crate::job::native::{NativeApp, NativeOffer};
 
@@ -149,6 +150,34 @@ impl Capabilities {
             applies_raised_limits: false,
             supports_confidential: false,
             native: None,
+        }
+    }
+}
+
+impl NativeOffer {
+    /// Checks that the host runs native jobs with this signer.
+    ///
+    /// # Errors
+    /// The owner has not listed the key.
+    pub fn accepts(&self, signer: &Key) -> Result<(), Misfit> {
+        if self.signers.contains(signer) { Ok(()) } else { Err(Misfit::Signer) }
+    }
+
+    /// Checks that the host has the processor and memory that a unit needs.
+    ///
+    /// # Errors
+    /// The first requirement that it does not meet.
+    pub fn fits(&self, app: NativeApp, needed_bytes: u64) -> Result<(), Misfit> {
+        if app.isa != self.isa {
+            Err(Misfit::Isa)
+        } else if app.is_pinned && !self.has_pinned_level {
+            Err(Misfit::CpuLevel)
+        } else if app.cores > self.cores {
+            Err(Misfit::Cores { needed: app.cores, offered: self.cores })
+        } else if needed_bytes > self.memory_bytes {
+            Err(Misfit::Memory { needed_bytes, offered_bytes: self.memory_bytes })
+        } else {
+            Ok(())
         }
     }
 }

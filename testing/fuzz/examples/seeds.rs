@@ -436,7 +436,7 @@ fn image() -> Result<(), Failure> {
 
     let (mut builder, long) = (tar::Builder::new(Vec::new()), "n".repeat(120));
     let entries =
-        [(Directory, "bin", ""), (Regular, "bin/a", ""), (Link, "b", "bin/a"), (Symlink, &long, "..")];
+        [(Directory, "a", ""), (Regular, "a/b", ""), (Link, "c", "a/b"), (Symlink, &long, "..")];
     for (kind, name, target) in entries {
         let mut header = tar::Header::new_gnu();
         header.set_entry_type(kind);

@@ -1,10 +1,10 @@
 //! Obtains and records the volunteer's consent, without which the worker joins no project.
 
 pub(super) mod native;
+mod person;
 pub(super) mod sharing;
 mod text;
 
-use std::io::{self, IsTerminal as _};
 use std::path::Path;
 
 use manyhands_console::failure::Failure;
@@ -18,6 +18,7 @@ use manyhands_worker::consent::{ConsentMethod, ConsentState, Consents, Event, Re
 use manyhands_worker::slots::Priority;
 use manyhands_worker::{SlotProgram, doctor};
 
+use self::person::{is_interactive, user};
 use self::text::Facts;
 use crate::context::Context;
 use crate::failure;
@@ -51,11 +52,6 @@ pub(super) fn drop_withdrawn(config: &mut Config) -> bool {
         .projects
         .retain(|it| !matches!(state(&consents, &it.invite), ConsentState::Withdrawn(_)));
     (1..count).contains(&config.projects.len())
-}
-
-/// Whether the user can be prompted. Prompts go to stderr, so stdout may be redirected.
-fn is_interactive() -> bool {
-    io::stdin().is_terminal() && io::stderr().is_terminal()
 }
 
 /// Obtains and records consent for each project. Returns the method of the last new consent, if
@@ -189,19 +185,4 @@ fn consent_withdrawn(at: Timestamp, data_dir: &Path) -> Failure {
     let folder = data_dir.display();
     Failure::bad_input(format!("cannot join: consent was withdrawn {age} ago (see {folder})"))
         .hint("--yes cannot override a withdrawal: run this command in a terminal to agree again")
-}
-
-#[cfg(unix)]
-fn user() -> String {
-    use nix::unistd::{Uid, User};
-    let id = Uid::effective();
-    match User::from_uid(id) {
-        Ok(Some(user)) => user.name,
-        Ok(None) | Err(_) => format!("user {id}"),
-    }
-}
-
-#[cfg(not(unix))]
-fn user() -> String {
-    std::env::var("USERNAME").unwrap_or_else(|_unknown| "an unknown user".to_owned())
 }

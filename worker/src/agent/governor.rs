@@ -5,7 +5,6 @@ use std::time::Duration;
 use manyhands_core::base::time::Span;
 use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::worker::availability::Availability;
-use manyhands_core::worker::governor::limits::Machine;
 use manyhands_core::worker::governor::reason::Reason;
 use manyhands_core::worker::governor::{
     ControlCommand, Decision, GAP_MAX, Governor, Moment, Spent, WorkerState,
@@ -16,7 +15,7 @@ use crate::cache::Cache;
 use crate::clock;
 use crate::config::Config;
 use crate::peers::Peers;
-use crate::probe::{self, Probe, ProbeConfig};
+use crate::probe::{Probe, ProbeConfig};
 use crate::state_files::StateFiles;
 
 /// Interval between decisions. User input triggers a decision immediately.
@@ -59,10 +58,8 @@ impl GovernorDriver {
     pub(super) fn new(config: &Config, state_files: StateFiles) -> Self {
         let limits = config.owner.limits;
         let rules = &config.owner.rules;
-        let slots = config.slots.get();
-        let slot_bytes = config.slot_share_bytes();
-        let machine = Machine { cores: probe::cores().get(), slots, slot_bytes };
-        let mut core = Governor::new(machine, limits, rules.clone(), state_files.read_tally());
+        let mut core =
+            Governor::new(config.machine(), limits, rules.clone(), state_files.read_tally());
         core.set_command(state_files.read_command(), clock::uptime());
         core.set_core_power(config.core_power);
         let saved_usage = state_files.read_usage();

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use manyhands_core::base::time::Span;
 use manyhands_core::worker::energy::{CORE_POWER, Power};
+use manyhands_core::worker::governor::limits::Machine;
 use manyhands_core::worker::memory::MemoryBudget;
 use manyhands_core::worker::self_assign::AWAY_AFTER;
 use manyhands_net::internal::LanEndpoint;
@@ -135,6 +136,12 @@ impl Config {
             fault: raw.fault,
         };
         config.check().map(|()| config)
+    }
+
+    /// The resources that the governor divides.
+    pub(crate) fn machine(&self) -> Machine {
+        let (slots, slot_bytes) = (self.slots.get(), self.slot_share_bytes());
+        Machine { cores: probe::cores().get(), slots, slot_bytes }
     }
 
     /// Checks that the values are within their ranges.

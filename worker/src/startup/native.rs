@@ -45,7 +45,7 @@ pub(super) fn allowance(
     project: &ProjectConfig,
 ) -> Option<NativeAllowance> {
     let (settings, limits) = (project.native.as_ref()?, &config.owner.limits);
-    let cores = [limits.idle, limits.in_use].map(|it| it.cores.of(config.slots.get()));
+    let cores = [limits.idle, limits.in_use].map(|it| config.machine().slots_within(&it));
     let offer = NativeOffer {
         signers: settings.keys().collect(),
         cores: u16::try_from(cores[0].max(cores[1])).unwrap_or(u16::MAX),

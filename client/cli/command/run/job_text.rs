@@ -10,7 +10,7 @@ use manyhands_core::base::{path, text};
 use manyhands_os::advice;
 use toml::{Table, Value};
 
-use super::Run;
+use super::args::Run;
 
 /// The replacement strings of GNU parallel that a job file has no equivalent for.
 const UNSUPPORTED: [&str; 6] = ["{.}", "{/}", "{//}", "{/.}", "{#}", "{%}"];
@@ -103,7 +103,7 @@ fn lists(words: &[String]) -> Result<Vec<Vec<String>>, Failure> {
         };
         let bytes = bytes.map_err(|error| unreadable(advice::file(&error)))?;
         let text = text::decode(bytes).map_err(|error| unreadable(error.to_string()))?;
-        Ok(text.lines().filter(|line| !line.trim().is_empty()).map(str::to_owned).collect())
+        Ok(text.lines().map(str::trim).filter(|line| !line.is_empty()).map(str::to_owned).collect())
     };
     let list = |group: &[String]| match (&*group[0], &group[1..]) {
         (":::", values) => Ok(values.to_vec()),

@@ -5,7 +5,7 @@ use std::fs;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-use super::{Lab, descendants, state, text_of};
+use super::{Lab, descendants, several_cores, state, text_of};
 
 /// Three processes, of which two have left the unit's process group and session.
 const TREE: &str = "setsid probe fork spin 3600000 & probe wait";
@@ -82,6 +82,7 @@ pub(crate) fn shutdown_never_yields_a_partial_result() -> Result<(), String> {
 }
 
 pub(crate) fn wide_unit_gets_all_slots_and_never_shares_them() -> Result<(), String> {
+    several_cores()?;
     let lab = Lab::start()?;
     let two = "axis = [{ name = 'n', values = [1, 2] }]";
     let wide = lab.submit_script("probe wait || true", &format!("cores = 2\n{two}"));
@@ -98,5 +99,25 @@ pub(crate) fn wide_unit_gets_all_slots_and_never_shares_them() -> Result<(), Str
     for job in [wide, narrow] {
         assert_eq!(lab.job(job)["units"]["done"], 2);
     }
+    Ok(())
+}
+
+pub(crate) fn wide_unit_does_not_wait_on_a_host_that_lacks_its_cores() -> Result<(), String> {
+    let cores = several_cores()?;
+    let mut lab = Lab::empty()?;
+    let sensors = lab.text("sensors");
+    fs::write(&sensors, format!("idle = 600\nload of others = {}\n", cores - 1)).unwrap();
+    lab.add("ada", &format!("sensors_from = {sensors:?}"), "");
+    let job = lab.submit_script("echo ran", "cores = 2");
+    lab.wait_until(|grid| grid.host("ada")["leases"] == 1);
+    lab.configure("bob", "always = true", "");
+    let settings = fs::read_to_string(lab.path("bob.toml")).unwrap();
+    let oversubscribed = settings.replace("slots = 2", &format!("slots = {}", cores + 1));
+    fs::write(lab.path("bob.toml"), oversubscribed).unwrap();
+    lab.restart_worker("bob");
+    assert_eq!(text_of(&lab.finish(job), "stdout"), "ran\n");
+    let job = lab.submit_script("echo ran", &format!("cores = {}", cores + 1));
+    let why = lab.ok(&["why", &job.0.to_string()]);
+    assert!(why.contains(&format!("needs {} cores", cores + 1)), "{why}");
     Ok(())
 }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use manyhands_test_support::trial::needs_full_run;
 
-use super::{HEADER, Lab, text_of};
+use super::{HEADER, Lab, several_cores, text_of};
 
 pub(crate) fn memory_is_summed_over_processes_and_retry_raises_it() -> Result<(), String> {
     let lab = Lab::start()?;
@@ -75,9 +75,7 @@ pub(crate) fn number_of_files_is_limited() -> Result<(), String> {
 }
 
 pub(crate) fn libraries_see_the_units_cores() -> Result<(), String> {
-    if std::thread::available_parallelism().unwrap().get() < 2 {
-        return Err("this machine has one core".to_owned());
-    }
+    several_cores()?;
     let lab = Lab::start()?;
     let script = "probe cpus; grep -c ^processor /proc/cpuinfo
                   echo $OMP_NUM_THREADS $OPENBLAS_NUM_THREADS $JULIA_NUM_THREADS $MANYHANDS_CORES";

@@ -18,8 +18,7 @@ use crate::base::limits::{
     PRIVATE_INPUTS_MAX, UNITS_MAX,
 };
 use crate::base::path;
-use crate::internal::NATIVE_PROFILE;
-use crate::job::native::{CORES_MAX, IMAGE_BYTES_MAX};
+use crate::job::native::{CORES_MAX, IMAGE_BYTES_MAX, NATIVE_PROFILE};
 
 /// Checks everything that does not depend on the axes.
 pub(super) fn plain_fields(draft: &Draft) -> Result<(), ManifestError> {

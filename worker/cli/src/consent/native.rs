@@ -8,8 +8,8 @@ use manyhands_worker::config::{Config, ProjectConfig};
 use manyhands_worker::consent::{ConsentMethod, ConsentState, Consents, Event, Record, project};
 use manyhands_worker::internal::NativeSettings;
 
+use super::person::{is_interactive, user};
 use super::text::paragraph;
-use super::{is_interactive, user};
 use crate::context::Context;
 use crate::failure;
 
@@ -42,10 +42,7 @@ pub(crate) fn obtain(
                 }
                 ConsentMethod::PROMPT
             }
-            _ => {
-                return Err(Failure::bad_input("native jobs need your consent, and there is no terminal")
-                    .hint("run this command once in a terminal, or pass --yes to consent without a prompt"));
-            }
+            _ => return Err(no_terminal()),
         };
         let (at, text) = (clock::now(), blake3::hash(TEXT.as_bytes()).to_hex().to_string());
         records.push(Record {
@@ -65,6 +62,11 @@ pub(crate) fn obtain(
 pub(super) fn require(config: &Config, yes: bool, context: &Context) -> Result<(), Failure> {
     let append = |record| Consents::read_native(&config.data_dir)?.append(record);
     obtain(config, yes, context)?.into_iter().try_for_each(append).map_err(failure::consent)
+}
+
+fn no_terminal() -> Failure {
+    Failure::bad_input("native jobs need your consent, and there is no terminal")
+        .hint("run this command once in a terminal, or pass --yes to consent without a prompt")
 }
 
 fn terms(

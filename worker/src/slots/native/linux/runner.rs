@@ -225,7 +225,9 @@ impl Container<'_> {
             applied = wanted;
             tokio::select! {
                 line = channel.next() => match serde_json::from_str(&line?.ok()?).ok()? {
-                    Reply::Progress(cpu_ms) => on_event(SlotEvent::Progress { ppm: 0, cpu_ms, step: 0 }),
+                    Reply::Progress(cpu_ms) => {
+                        on_event(SlotEvent::Progress { ppm: 0, cpu_ms, step: 0 });
+                    }
                     Reply::Ended(ended) => return Some(ended),
                 },
                 changed = self.control.changed() => changed.ok()?,

@@ -1,4 +1,4 @@
-//! Measures and signals the unit's processes, which are all in the container's `/proc` but the init.
+//! Measures and signals the unit's processes, which are all but the init in `/proc`.
 
 use std::collections::BTreeMap;
 use std::fs::{self, Metadata};
