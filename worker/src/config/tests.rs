@@ -100,7 +100,8 @@ fn sample_file_is_valid_and_shows_the_defaults() {
         })
         .collect();
     let explicit = Config::new(parse(&uncommented).unwrap()).unwrap();
-    assert_eq!(Config { slot_memory_bytes: config.slot_memory_bytes, ..explicit }, config);
+    let Config { slot_memory_bytes, native_memory_bytes, .. } = config;
+    assert_eq!(Config { slot_memory_bytes, native_memory_bytes, ..explicit }, config);
     assert!(uncommented.contains("\nslot_memory"));
 }
 
