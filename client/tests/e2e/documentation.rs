@@ -335,7 +335,9 @@ fn every_documented_command_and_flag_exists() {
     for command in named {
         // What follows `cc --run` is another program, which would get the `--help`.
         let command = command.split_inclusive(" --run").next().unwrap();
-        let output = reader.shell(command, "reader", "--help").output().unwrap();
+        // So would the command of `run`, which prints its job file instead.
+        let command = command.replace("manyhands run ", "manyhands run --print ");
+        let output = reader.shell(&command, "reader", "--help").output().unwrap();
         assert!(output.status.success(), "{command}: {}", stderr(&output));
     }
 }

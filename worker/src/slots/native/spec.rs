@@ -66,6 +66,7 @@ pub struct NativeSpec {
 
 /// An input of a native unit.
 #[derive(Clone, Debug)]
+#[cfg_attr(not(target_os = "linux"), expect(dead_code, reason = "only Linux reads inputs"))]
 pub struct NativeInput {
     /// Its path in the working folder, or [`InputFile::STDIN`].
     pub(super) path: String,
