@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 import socket
+import signal
 import subprocess
 import sys
 import textwrap
@@ -119,6 +120,8 @@ class Project:
             [sys.executable, "-m", "snakemake", *options],
             cwd=self.folder, env=self.lab.env, text=True,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            # A shell's background job ignores this signal, and its children inherit that.
+            preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
         )
         self.processes.append(process)
         return process
