@@ -100,7 +100,7 @@ const SKIPPED: &[(&str, &str)] = &[
         NEEDS_IMAGE,
     ),
     (
-        "manyhands worker install --join INVITE --native KEY",
+        "manyhands worker install --join 'manyhands://…' --native KEY",
         "it changes the machine; `service` runs it without starting anything",
     ),
     (
