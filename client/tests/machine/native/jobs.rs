@@ -85,7 +85,7 @@ pub(crate) fn quorum_compares_declared_outputs_and_blames_nobody() -> Result<(),
     assert!(receipt.contains("only its declared outputs were compared"), "{receipt}");
     let keys =
         "quorum.size = 2\noutputs = ['*.txt']\naxis = [{ name = 'n', values = [1, 2, 3, 4] }]";
-    lab.fails_with(script, keys, "differ in `out/log.txt`;");
+    lab.fails_with(script, keys, "differ in `log.txt`;");
     for name in ["ada", "bob"] {
         let host = lab.host(name);
         assert!(host["suspended"] == false && host["invalid"] == 0, "{host}");

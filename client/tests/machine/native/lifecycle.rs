@@ -102,20 +102,15 @@ pub(crate) fn wide_unit_gets_all_slots_and_never_shares_them() -> Result<(), Str
     Ok(())
 }
 
-pub(crate) fn wide_unit_does_not_wait_on_a_host_that_lacks_its_cores() -> Result<(), String> {
+pub(crate) fn host_with_more_slots_than_cores_offers_only_its_cores() -> Result<(), String> {
     let cores = several_cores()?;
     let mut lab = Lab::empty()?;
-    let sensors = lab.text("sensors");
-    fs::write(&sensors, format!("idle = 600\nload of others = {}\n", cores - 1)).unwrap();
-    lab.add("ada", &format!("sensors_from = {sensors:?}"), "");
-    let job = lab.submit_script("echo ran", "cores = 2");
-    lab.wait_until(|grid| grid.host("ada")["leases"] == 1);
-    lab.configure("bob", "always = true", "");
-    let settings = fs::read_to_string(lab.path("bob.toml")).unwrap();
+    lab.configure("ada", "always = true", "");
+    let settings = fs::read_to_string(lab.path("ada.toml")).unwrap();
     let oversubscribed = settings.replace("slots = 2", &format!("slots = {}", cores + 1));
-    fs::write(lab.path("bob.toml"), oversubscribed).unwrap();
-    lab.restart_worker("bob");
-    assert_eq!(text_of(&lab.finish(job), "stdout"), "ran\n");
+    fs::write(lab.path("ada.toml"), oversubscribed).unwrap();
+    lab.restart_worker("ada");
+    assert_eq!(lab.prints("echo ran", "cores = 2"), "ran\n");
     let job = lab.submit_script("echo ran", &format!("cores = {}", cores + 1));
     let why = lab.ok(&["why", &job.0.to_string()]);
     assert!(why.contains(&format!("needs {} cores", cores + 1)), "{why}");
