@@ -60,6 +60,7 @@ fn main() -> std::process::ExitCode {
         native::lifecycle::all_processes_stop_while_the_machine_is_in_use,
         native::lifecycle::unit_restarts_after_a_crash_with_a_clean_folder,
         native::lifecycle::shutdown_never_yields_a_partial_result,
+        native::lifecycle::wide_unit_does_not_wait_on_a_host_that_lacks_its_cores,
         native::lifecycle::host_with_more_slots_than_cores_offers_only_its_cores,
         native::lifecycle::wide_unit_gets_all_slots_and_never_shares_them,
         native::limits::memory_is_summed_over_processes_and_retry_raises_it,

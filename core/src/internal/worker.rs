@@ -18,6 +18,11 @@ impl<R: Resources> Lease<R> {
 }
 
 impl<R: Resources> Protocol<R> {
+    /// Sets the cores that the governor allows for all projects. Wider leases are returned.
+    pub fn set_cores(&mut self, cores: u32) {
+        self.update_cores(cores);
+    }
+
     /// The lease that [`start_admitted`](Self::start_admitted) would start.
     pub fn next_admitted(&self, admits: impl Fn(u32) -> bool) -> Option<&Lease<R>> {
         self.leases().next_admitted(admits)

@@ -161,13 +161,14 @@ impl Estimates {
     }
 }
 
-/// A native unit holds its slots for its wall time, which also stands in for its work count.
-fn comparable(job: &Job, usage: Usage) -> Usage {
+/// The usage that scheduling counts. A native unit holds its slots for its wall time, which also
+/// stands in for its work count.
+pub(crate) fn comparable(job: &Job, usage: Usage) -> Usage {
     if !job.requirement.kind.is_native() {
         return usage;
     }
-    let cpu_ms = usage.wall_ms.min(job.policy.cpu_ms_max.0);
-    Usage { cpu_ms, work: cpu_ms.saturating_mul(1_000), ..usage }
+    let work = usage.wall_ms.min(job.policy.cpu_ms_max.0).saturating_mul(1_000);
+    Usage { cpu_ms: usage.wall_ms, work, ..usage }
 }
 
 fn micros(span: Span) -> Log {

@@ -25,6 +25,7 @@ use crate::base::time::{Span, Timestamp};
 use crate::host::Host;
 use crate::host::availability::AvailabilityForecast;
 use crate::job::Job;
+use crate::job::requirement::Misfit;
 
 /// Maximum number of idle hosts that one scan considers.
 const IDLE_HOSTS_MAX: usize = 256;
@@ -74,13 +75,13 @@ impl HostTracker {
 
     /// Records that a host has connected, or that its number of slots has changed.
     pub fn connect(&mut self, presence: Presence, now: Timestamp) {
-        self.update(presence.host, now, |member, _| member.connect(presence, now));
+        self.update(presence.host, now, |member, _| member.connect(presence));
     }
 
     /// Records that a host has disconnected.
     pub fn disconnect(&mut self, host: HostId, now: Timestamp) {
         if self.members.contains_key(&host) {
-            self.update(host, now, |member, _| member.disconnect(now));
+            self.update(host, now, |member, _| member.disconnect());
         }
     }
 
@@ -99,9 +100,22 @@ impl HostTracker {
     ) {
         let slots = host.capabilities.slots;
         self.update(host.id, now, |member, leases| {
-            member.ensure_connected(slots, now);
+            member.ensure_connected(slots);
             member.add_lease(replica, size, leases);
         });
+    }
+
+    /// Sets the cores of each job's leases, which a host's row does not have.
+    pub(crate) fn restore_cores(&mut self, cores: &BTreeMap<JobId, u16>) {
+        self.members.values_mut().for_each(|member| member.restore_cores(cores));
+    }
+
+    /// Like [`Host::fits`], but also checks that the host has enough cores at the moment.
+    pub(crate) fn fits_now(&self, host: &Host, job: &Job) -> Result<(), Misfit> {
+        host.fits(job)?;
+        let needed = job.requirement.kind.cores();
+        let offered = self.members.get(&host.id).map_or(needed, |member| member.cores);
+        if needed > offered { Err(Misfit::Cores { needed, offered }) } else { Ok(()) }
     }
 
     /// The host's slots that are held by leases which a unit with this many cores cannot displace.
@@ -113,7 +127,7 @@ impl HostTracker {
     pub fn set_idle_slots(&mut self, host: &Host, slots: usize, now: Timestamp) -> bool {
         let slots = u16::try_from(slots).unwrap_or(u16::MAX);
         self.update(host.id, now, |member, _| {
-            member.ensure_connected(host.capabilities.slots, now);
+            member.ensure_connected(host.capabilities.slots);
             std::mem::replace(&mut member.idle_slots, slots) < slots
         })
     }
@@ -142,11 +156,11 @@ impl HostTracker {
         now: Timestamp,
         change: impl FnOnce(&mut TrackedHost, &mut LeaseCounts) -> T,
     ) -> T {
-        let member = self.members.entry(host).or_insert_with(|| TrackedHost::new(now));
+        let member = self.members.entry(host).or_insert_with(TrackedHost::new);
         let (slots, was_connected) = (member.active_slots(), member.is_connected);
         let (was_idle, was_holder) = (member.idle_slots > 0, member.has_leases());
         let result = change(member, &mut self.leases);
-        member.start_queued(now);
+        member.advance(now);
         self.slots = self.slots - u32::from(slots) + u32::from(member.active_slots());
         update_membership(&mut self.idle, host, was_idle, member.idle_slots > 0);
         update_membership(&mut self.holders, host, was_holder, member.has_leases());
@@ -357,6 +371,12 @@ impl HostTracker {
     pub fn holders(&self, job: JobId, now: Timestamp) -> BTreeSet<HostId> {
         let replicas = self.members.iter().flat_map(|(host, member)| member.pending(*host, now));
         replicas.filter(|it| it.replica.unit.job == job).map(|it| it.host).collect()
+    }
+
+    /// The time for which a replica has run.
+    pub(crate) fn elapsed(&self, host: HostId, replica: ReplicaId, now: Timestamp) -> Span {
+        let mut replicas = self.members.get(&host).into_iter().flat_map(|it| it.elapsed(now));
+        replicas.find(|(other, _)| *other == replica).map_or(Span::ZERO, |(_, elapsed)| elapsed)
     }
 
     /// A replica's estimated remaining time.

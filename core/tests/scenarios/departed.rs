@@ -32,7 +32,7 @@ fn add_departed_hosts(grid: &mut Grid, template: HostId, count: u64) {
 }
 
 fn connect(grid: &mut Grid, host: HostId) -> HostId {
-    grid.send(ConnectCommand(Presence { host, slots: 1, gives_back: false }));
+    grid.send(ConnectCommand(Presence { host, slots: 1, gives_back: false, cores: 1 }));
     host
 }
 

@@ -25,7 +25,7 @@ fn metered_grid(hosts: usize) -> (Grid, Vec<HostId>) {
 }
 
 fn connect(grid: &mut Grid, host: HostId, slots: u16) {
-    let presence = Presence { host, slots, gives_back: true };
+    let presence = Presence { host, slots, gives_back: true, cores: slots };
     assert_eq!(grid.send(ConnectCommand(presence)), Reply::ACK);
 }
 

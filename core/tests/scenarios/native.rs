@@ -3,24 +3,26 @@
 use std::collections::BTreeSet;
 
 use manyhands_core::api::command::{Command, Enrol, Outcome, Retry};
-use manyhands_core::api::reply::{Reply, Reported};
+use manyhands_core::api::reply::{Idle, Reply, Reported};
+use manyhands_core::api::settings::Settings;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, JobId};
 use manyhands_core::base::key::Key;
 use manyhands_core::base::time::Span;
 use manyhands_core::internal::{
-    ForecastCommand, ForecastReply, Isa, NATIVE_PROFILE, NativeApp, NativeOffer,
+    ConnectCommand, ForecastCommand, ForecastReply, Isa, NATIVE_PROFILE, NativeApp, NativeOffer,
 };
 use manyhands_core::job::manifest::{AppVersion, Draft, Manifest};
 use manyhands_core::job::policy::Policy;
 use manyhands_core::job::raised_limits::RaisedLimits;
-use manyhands_core::job::requirement::Kind;
+use manyhands_core::job::requirement::{Kind, Misfit};
 use manyhands_core::job::reuse::ReuseMap;
+use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::unit::replica::{Output, Usage};
 use manyhands_core::unit::{FailReason, UnitState};
 
 use crate::scenarios::grid::{
-    Grid, SCIENTIST, app_error, confidence_policy, draft, quorum_of, submission,
+    Grid, SCIENTIST, app_error, confidence_policy, draft, quorum_of, submission, success,
 };
 use crate::scenarios::reopening::credit;
 
@@ -105,6 +107,76 @@ fn scientist_is_told_what_the_only_host_lacks() {
         assert_eq!(grid.lease(host, 4), []);
         let why = wait_reason(&mut grid, job);
         assert!(why.contains(expected), "{why}");
+    }
+}
+
+/// A grid with adaptive lease sizing, two hosts of four slots, and one unit with four cores.
+fn wide_grid() -> (Grid, [HostId; 2], JobId) {
+    let mut grid = Grid::with(Settings { open_enrolment: true, ..Settings::default() });
+    let hosts = [(); 2].map(|()| host_with(&mut grid, offer()));
+    let policy = Policy { lease_ms: Span::hours(12), ..quorum_of(1) };
+    let draft = native_draft(NativeApp { cores: 4, ..APP }, 1, policy);
+    let Reply::Submitted { job, .. } = grid.send(submission(draft)) else { panic!() };
+    hosts.iter().for_each(|host| announce(&mut grid, *host, 4, 4));
+    (grid, hosts, job)
+}
+
+fn announce(grid: &mut Grid, host: HostId, slots: u16, cores: u16) {
+    grid.send(ConnectCommand(Presence { host, slots, gives_back: true, cores }));
+}
+
+#[test]
+fn wide_unit_needs_the_cores_of_the_machine_and_not_of_the_project() {
+    let (mut grid, [host, _], job) = wide_grid();
+    announce(&mut grid, host, 3, 3);
+    let lacking = Idle::NothingFits(Misfit::Cores { needed: 4, offered: 3 });
+    assert_eq!(grid.request(host, 4).idle, Some(lacking));
+    announce(&mut grid, host, 1, 4);
+    assert_eq!(grid.lease_one(host).replica.unit.job, job);
+}
+
+#[test]
+fn first_unit_is_duplicated_once_it_has_stalled_for_as_long_as_it_ran() {
+    // The host is paused, short of a core, or only shares its cores with another project.
+    for (slots, cores, stalls) in [(0, 0, true), (3, 3, true), (1, 4, false)] {
+        let (mut grid, [busy, idle], _) = wide_grid();
+        grid.lease_one(busy);
+        assert_eq!(grid.lease(idle, 4), []);
+        grid.wait(Span::minutes(60));
+        announce(&mut grid, busy, slots, cores);
+        grid.wait(Span::minutes(55));
+        assert_eq!(grid.lease(idle, 4), []);
+        grid.wait(Span::minutes(10));
+        assert_eq!(grid.lease(idle, 4).len(), usize::from(stalls), "{slots} {cores}");
+    }
+}
+
+#[test]
+fn late_result_that_differs_from_its_duplicate_changes_nothing() {
+    let (mut grid, [paused, idle], job) = wide_grid();
+    let late = grid.lease_one(paused).replica;
+    assert_eq!(grid.lease(idle, 4), []);
+    announce(&mut grid, paused, 0, 0);
+    grid.wait(Span::minutes(3));
+    let first = grid.compute(idle, "1.0");
+    grid.report(paused, late, success("1.1"));
+    assert_eq!(grid.assimilate(), [job.unit(0)]);
+    assert_eq!(grid.unit_row(job.unit(0)).canonical().unwrap().number, first.number);
+    assert_eq!(grid.host_row(paused).counters.invalid, 0);
+}
+
+#[test]
+fn restart_duplicates_only_a_unit_that_still_lacks_its_cores() {
+    for cores in [3, 4] {
+        let (mut grid, [busy, idle], _) = wide_grid();
+        grid.lease_one(busy);
+        grid.restart();
+        announce(&mut grid, idle, 4, 4);
+        assert_eq!(grid.lease(idle, 4), []);
+        grid.wait(Span::minutes(1));
+        announce(&mut grid, busy, cores, cores);
+        grid.wait(Span::minutes(2));
+        assert_eq!(grid.lease(idle, 4).len(), usize::from(cores < 4));
     }
 }
 

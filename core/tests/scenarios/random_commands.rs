@@ -189,6 +189,7 @@ impl World {
                     host,
                     slots,
                     gives_back: supports_recall,
+                    cores: slots,
                 }));
             }
             Step::Disconnect { host } => {

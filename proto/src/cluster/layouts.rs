@@ -159,7 +159,7 @@ layouts! {
         SetGroup { host, group }
         BlobAccess { blobs, change }
         RestrictionKeys { hosts, confidential }
-        Presence { host, slots, gives_back }
+        Presence { host, slots, gives_back, cores }
         Proof { signature, path }
         Usage { cpu_ms, wall_ms, memory_bytes_peak, work, steps, ignored_seed, had_enough_memory,
             file_bytes_peak }

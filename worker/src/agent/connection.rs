@@ -21,6 +21,8 @@ pub(super) struct Connection {
     is_blocked: bool,
     /// Whether the owner's limit or rule forbids transfers.
     pub(super) is_data_limited: bool,
+    /// The cores that the governor allows.
+    pub(super) cores: u32,
     /// The last lease request, as it was sent.
     want: v1::Want,
 }
@@ -35,6 +37,7 @@ impl Connection {
             inline_bytes_max,
             is_blocked: false,
             is_data_limited: false,
+            cores: 0,
             want: v1::Want::default(),
         }
     }
@@ -42,8 +45,9 @@ impl Connection {
     pub(super) fn attach(&mut self, attached: Attached) {
         tracing::info!(host = attached.welcome.host, "connected to the coordinator");
         let inline_bytes_max = attached.welcome.inline_bytes_max.min(INLINE_BYTES_MAX as u64);
-        let Self { is_data_limited, .. } = *self;
-        *self = Self { attached: Some(attached), inline_bytes_max, is_data_limited, ..Self::new() };
+        let Self { is_data_limited, cores, .. } = *self;
+        let attached = Some(attached);
+        *self = Self { attached, inline_bytes_max, is_data_limited, cores, ..Self::new() };
     }
 
     pub(super) fn detach(&mut self, reason: &SessionError) {
@@ -62,7 +66,7 @@ impl Connection {
             match &mut message {
                 Message::Reports(reports) => statement::sign(identity, reports),
                 Message::Want(want) => {
-                    want.is_data_limited = self.is_data_limited;
+                    (want.is_data_limited, want.cores) = (self.is_data_limited, self.cores);
                     self.want = *want;
                 }
                 _ => {}

@@ -130,8 +130,10 @@ impl Agent {
         for index in self.indices() {
             let conditions = self.conditions(index);
             let project = &mut self.projects[index.0];
-            project.connection.is_data_limited =
-                self.machine.governor.decision.no_network.is_some();
+            let decision = &self.machine.governor.decision;
+            project.connection.is_data_limited = decision.no_network.is_some();
+            project.connection.cores = decision.slots;
+            project.protocol.set_cores(decision.slots);
             project.protocol.set_conditions(conditions);
             self.projects[index.0].perform(&mut self.machine).await?;
         }

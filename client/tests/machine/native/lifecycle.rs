@@ -102,6 +102,34 @@ pub(crate) fn wide_unit_gets_all_slots_and_never_shares_them() -> Result<(), Str
     Ok(())
 }
 
+pub(crate) fn wide_unit_does_not_wait_on_a_host_that_lacks_its_cores() -> Result<(), String> {
+    let cores = several_cores()?;
+    let mut lab = Lab::empty()?;
+    let sensors = lab.text("sensors");
+    let set_load = |load: usize| {
+        fs::write(&sensors, format!("idle = 600\nload of others = {load}\n")).unwrap();
+    };
+    set_load(cores - 1);
+    lab.add("ada", &format!("sensors_from = {sensors:?}"), "");
+    let job = lab.submit_script("echo ran", "cores = 2");
+    assert_eq!(lab.prints("echo narrow", ""), "narrow\n");
+    assert_eq!(lab.host("ada")["leases"], 0);
+    set_load(0);
+    assert_eq!(text_of(&lab.finish(job), "stdout"), "ran\n");
+
+    // A queued unit goes back when the load returns, and another host runs it.
+    let axis = "axis = [{ name = 'n', values = [1, 2, 3, 4, 5, 6, 7, 8] }]";
+    let job = lab.submit_script("probe wait", &format!("cores = 2\n{axis}"));
+    lab.probes("ada", 1);
+    lab.wait_until(|grid| grid.host("ada")["leases"].as_u64() > Some(1));
+    set_load(cores - 1);
+    lab.wait_until(|grid| grid.host("ada")["leases"] == 1);
+    lab.add("bob", "always = true", "");
+    lab.probes("bob", 1);
+    lab.ok(&["cancel", &job.0.to_string()]);
+    Ok(())
+}
+
 pub(crate) fn host_with_more_slots_than_cores_offers_only_its_cores() -> Result<(), String> {
     let cores = several_cores()?;
     let mut lab = Lab::empty()?;

@@ -42,10 +42,13 @@ pub(crate) fn host_tracker(store: &dyn Store, now: Timestamp) -> Result<HostTrac
     let mut after = None;
     loop {
         let hosts = store.hosts(after, PAGE_MAX)?;
-        let Some(last) = hosts.last() else { return Ok(tracker) };
+        let Some(last) = hosts.last() else { break };
         after = Some(last.id);
         for host in &hosts {
             tracker.sync_leases(host, now);
         }
     }
+    let jobs = store.jobs_open(JOBS_OPEN_MAX)?;
+    tracker.restore_cores(&jobs.iter().map(|job| (job.id, job.requirement.kind.cores())).collect());
+    Ok(tracker)
 }

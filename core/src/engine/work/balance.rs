@@ -34,6 +34,10 @@ const RUN_PERCENT_MAX: u64 = 66;
 /// A duplicate must also save at least this much time to be worth the extra work.
 const SAVING_MIN: Span = Span::seconds(1);
 
+/// The shortest run time that is assumed for a native unit without an estimate. It gives hosts time
+/// to reconnect after the coordinator has restarted.
+const UNKNOWN_RUN_MIN: Span = Span::minutes(1);
+
 /// The moves that one rebalancing scan found.
 #[derive(Default)]
 pub(crate) struct Moves {
@@ -101,18 +105,21 @@ fn best_run_time(
     if !is_open || !unit.replica(id.number).is_some_and(is_movable) {
         return Ok(None);
     }
-    let eligible = idle.iter().filter(|host| is_eligible(rows.host(**host), unit, job));
-    let runs = eligible.filter_map(|host| cx.estimates.run_time(job.id, id.unit.index, *host));
-    Ok(runs.min())
+    let eligible = idle.iter().filter(|host| is_eligible(rows.host(**host), unit, job, cx));
+    // A native job often has a few long units, so its first report may be days away.
+    let elapsed = || cx.tracker.elapsed(pending.host, id, cx.now).max(UNKNOWN_RUN_MIN);
+    let assumed = job.requirement.kind.is_native().then(elapsed);
+    let run_time = |host: &HostId| cx.estimates.run_time(job.id, id.unit.index, *host).or(assumed);
+    Ok(eligible.filter_map(run_time).min())
 }
 
-fn is_eligible(host: &Host, unit: &WorkUnit, job: &Job) -> bool {
+fn is_eligible(host: &Host, unit: &WorkUnit, job: &Job, cx: &Context<'_>) -> bool {
     let plan = job.policy.confidence.as_ref().map(Plan::new);
     host.is_active()
         && unit.eligibility(host) <= Eligibility::Interrupted
         && !host.keeps_failing(job.id)
         && plan.is_none_or(|plan| host.is_trusted(plan.probation))
-        && host.fits(job).is_ok()
+        && cx.tracker.fits_now(host, job).is_ok()
 }
 
 /// Recalls and overtakes the replicas that the scan found.

@@ -14,6 +14,7 @@ use crate::engine::state::context::Context;
 use crate::engine::state::rows::Rows;
 use crate::job::Job;
 use crate::query::{storage_wait, units_in_progress};
+use crate::schedule::estimate::comparable;
 use crate::store::{Store, StoreError};
 use crate::unit::WorkUnit;
 use crate::unit::replica::{Output, Replica, Usage};
@@ -109,15 +110,14 @@ pub(crate) fn charge_report(
     let Some(unit) = rows.unit(id.unit) else { return };
     let Some(replica) = unit.replica(id.number) else { return };
     let job = rows.job(id.unit.job);
-    let run =
-        |usage: &Usage| if job.requirement.kind.is_native() { usage.wall_ms } else { usage.cpu_ms };
+    let run = |usage: &Usage| Span(comparable(job, *usage).cpu_ms);
     // A run cannot be longer than its lease.
     let elapsed = cx.now.since(replica.leased_at);
     let expected =
         cx.estimates.run_time(id.unit.job, id.unit.index, replica.host).unwrap_or(DEFAULT_RUN);
     let (used, outputs) = match outcome {
-        Outcome::Success { outputs, usage } => (Span(run(usage)), outputs.as_slice()),
-        Outcome::AppError { usage, .. } => (Span(run(usage)), [].as_slice()),
+        Outcome::Success { outputs, usage } => (run(usage), outputs.as_slice()),
+        Outcome::AppError { usage, .. } => (run(usage), [].as_slice()),
         Outcome::HostError { .. }
         | Outcome::Aborted
         | Outcome::Returned

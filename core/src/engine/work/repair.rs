@@ -36,7 +36,7 @@ pub(super) fn may_repair(host: &Host, unit: &WorkUnit, job: &Job, cx: &Context<'
         None => replica.host_error().is_some() && cx.now.since(replica.leased_at) < RETRY_AFTER,
         result => result != canonical,
     };
-    host.fits(job).is_ok()
+    cx.tracker.fits_now(host, job).is_ok()
         && !host.capabilities.is_browser()
         && unit.raised_limits().fits(&host.capabilities).is_ok()
         && host.paused_until(job.id, cx.now).is_none()

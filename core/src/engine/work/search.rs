@@ -163,7 +163,7 @@ impl<'a> Search<'a> {
             self.has_paused = true;
             return Ok(());
         }
-        if let Err(misfit) = self.host.fits(&job) {
+        if let Err(misfit) = cx.tracker.fits_now(&self.host, &job) {
             if self.idle_reason == Idle::NoJobs {
                 self.idle_reason = Idle::NothingFits(misfit);
             }

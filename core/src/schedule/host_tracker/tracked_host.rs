@@ -11,7 +11,7 @@ use crate::host::availability::AvailabilityForecast;
 /// The amount of work that a host queues per slot, so that no slot waits for the network.
 pub const PREFETCH: Span = Span::seconds(10);
 
-/// A stalled host is assumed to stay stalled as long again as it has been, and at least this long.
+/// A stalled lease is assumed to stay stalled as long again as it has been, and at least this long.
 const STALL_MIN: Span = Span::seconds(30);
 
 /// Minimum time between two recalls from the same host.
@@ -26,6 +26,8 @@ pub struct Presence {
     pub slots: u16,
     /// Whether it returns unstarted replicas when they are recalled.
     pub gives_back: bool,
+    /// The most cores that one unit can get now. With several projects, `slots` is only a share.
+    pub cores: u16,
 }
 
 /// A leased replica and its expected remaining time.
@@ -78,14 +80,14 @@ impl LeaseCounts {
 pub(super) struct TrackedHost {
     /// The number of replicas that it can run concurrently now.
     slots: u16,
+    /// The most cores that one unit can get now; at least 1.
+    pub(super) cores: u16,
     pub(super) is_connected: bool,
     supports_recall: bool,
     /// The number of slots that its last request left empty.
     pub(super) idle_slots: u16,
     /// If set, the host is due for a refill when it has a free slot, or less queued work than this.
     pub(super) refill_threshold: Option<Span>,
-    /// The time since which it has been disconnected or paused.
-    stalled_since: Option<Timestamp>,
     pub(super) recalled_at: Option<Timestamp>,
     pub(super) availability: AvailabilityForecast,
     leases: Vec<TrackedLease>,
@@ -95,58 +97,44 @@ pub(super) struct TrackedHost {
 struct TrackedLease {
     replica: ReplicaId,
     run: Span,
-    /// The number of slots that it holds. After a restart, that is assumed to be 1.
+    /// The number of slots that it holds.
     cores: u16,
     started_at: Option<Timestamp>,
+    /// The time since which its host has been disconnected, paused, or short of its cores.
+    stalled_since: Option<Timestamp>,
 }
 
 impl TrackedHost {
     /// Creates a host that is not known to be connected, such as a lease holder after a restart.
-    pub(super) fn new(now: Timestamp) -> Self {
+    pub(super) fn new() -> Self {
         Self {
             slots: 0,
+            cores: u16::MAX,
             is_connected: false,
             supports_recall: false,
             idle_slots: 0,
             refill_threshold: None,
-            stalled_since: Some(now),
             recalled_at: None,
             availability: AvailabilityForecast::ALWAYS,
             leases: Vec::new(),
         }
     }
 
-    pub(super) fn connect(&mut self, presence: Presence, now: Timestamp) {
-        if presence.slots > 0 {
-            self.resume(now);
-        }
-        (self.is_connected, self.slots) = (true, presence.slots);
+    pub(super) fn connect(&mut self, presence: Presence) {
+        (self.is_connected, self.slots, self.cores) = (true, presence.slots, presence.cores.max(1));
         self.supports_recall = presence.supports_recall();
         self.idle_slots = self.idle_slots.min(presence.slots);
-        if presence.slots == 0 {
-            self.stalled_since = self.stalled_since.or(Some(now));
-        }
     }
 
-    pub(super) fn disconnect(&mut self, now: Timestamp) {
+    pub(super) fn disconnect(&mut self) {
         (self.is_connected, self.idle_slots, self.refill_threshold) = (false, 0, None);
-        self.stalled_since = self.stalled_since.or(Some(now));
     }
 
     /// Marks a host that sent a request as connected, with `default_slots` if it announced none.
-    pub(super) fn ensure_connected(&mut self, default_slots: u16, now: Timestamp) {
+    pub(super) fn ensure_connected(&mut self, default_slots: u16) {
         if !self.is_connected {
-            self.resume(now);
             (self.is_connected, self.slots) = (true, default_slots);
         }
-    }
-
-    /// Ends a stall, and shifts the start times of running leases by its length.
-    fn resume(&mut self, now: Timestamp) {
-        let Some(since) = self.stalled_since.take() else { return };
-        let stall = now.since(since);
-        let started = self.leases.iter_mut().filter_map(|lease| lease.started_at.as_mut());
-        started.for_each(|at| *at = at.plus(stall));
     }
 
     pub(super) fn add_lease(
@@ -157,8 +145,15 @@ impl TrackedHost {
     ) {
         self.release(|lease| lease == replica, counts);
         counts.add(replica);
-        self.leases.push(TrackedLease { replica, run, cores, started_at: None });
+        self.leases.push(TrackedLease::new(replica, run, cores));
         self.idle_slots = 0;
+    }
+
+    /// Sets the cores of the leases of the listed jobs.
+    pub(super) fn restore_cores(&mut self, cores: &BTreeMap<JobId, u16>) {
+        for lease in &mut self.leases {
+            lease.cores = cores.get(&lease.replica.unit.job).copied().unwrap_or(lease.cores);
+        }
     }
 
     /// Drops ended leases and adds untracked ones. Returns whether the host is due for a refill.
@@ -169,7 +164,7 @@ impl TrackedHost {
         if self.leases.len() < host.leases.len() {
             self.add_untracked(host, counts);
         }
-        self.start_queued(now);
+        self.advance(now);
         has_fewer && self.take_refill()
     }
 
@@ -182,17 +177,21 @@ impl TrackedHost {
         for replica in host.leases.iter().map(|lease| lease.replica) {
             if !self.leases.iter().any(|lease| lease.replica == replica) {
                 counts.add(replica);
-                let (run, cores) = (PREFETCH, 1);
-                self.leases.push(TrackedLease { replica, run, cores, started_at: None });
+                self.leases.push(TrackedLease::new(replica, PREFETCH, 1));
             }
         }
     }
 
-    /// Assumes that queued leases start as soon as slots are free.
-    pub(super) fn start_queued(&mut self, now: Timestamp) {
+    /// Records which leases are stalled, and assumes that queued ones start when slots are free.
+    pub(super) fn advance(&mut self, now: Timestamp) {
+        let is_active = self.active_slots() > 0;
+        for lease in &mut self.leases {
+            lease.set_stalled(!is_active || lease.cores > self.cores, now);
+        }
         let started = self.slots_held(|lease| lease.started_at.is_some());
         let mut free = usize::from(self.active_slots()).saturating_sub(started);
-        for lease in self.leases.iter_mut().filter(|lease| lease.started_at.is_none()) {
+        let may_start = |it: &TrackedLease| it.started_at.is_none() && it.stalled_since.is_none();
+        for lease in self.leases.iter_mut().filter(|lease| may_start(lease)) {
             if free == 0 {
                 break;
             }
@@ -201,8 +200,10 @@ impl TrackedHost {
         }
     }
 
+    /// The slots of the matching leases. One that is too wide to run holds none.
     fn slots_held(&self, matches: impl Fn(&TrackedLease) -> bool) -> usize {
-        self.leases.iter().filter(|it| matches(it)).map(|it| usize::from(it.cores)).sum()
+        let leases = self.leases.iter().filter(|it| it.cores <= self.cores && matches(it));
+        leases.map(|it| usize::from(it.cores)).sum()
     }
 
     /// The slots of the leases that a unit with this many cores cannot displace.
@@ -270,8 +271,7 @@ impl TrackedHost {
 
     /// All leased replicas, each with the time for which it has run.
     pub(super) fn elapsed(&self, now: Timestamp) -> impl Iterator<Item = (ReplicaId, Span)> {
-        let now = self.stalled_since.unwrap_or(now);
-        self.leases.iter().map(move |it| (it.replica, now.since(it.started_at.unwrap_or(now))))
+        self.leases.iter().map(move |it| (it.replica, it.elapsed(now)))
     }
 
     /// All leased replicas in execution order, each with its estimated remaining time.
@@ -280,8 +280,6 @@ impl TrackedHost {
         host: HostId,
         now: Timestamp,
     ) -> impl Iterator<Item = PendingReplica> {
-        let stall = self.stalled_since.map_or(Span::ZERO, |since| now.since(since).max(STALL_MIN));
-        let now = self.stalled_since.unwrap_or(now);
         let slots = u64::from(self.slots.max(1));
         let started = self.leases.iter().filter(|lease| lease.started_at.is_some());
         let queued = self.queued().scan(Span::ZERO, move |work_ahead, lease| {
@@ -296,15 +294,36 @@ impl TrackedHost {
             replica: lease.replica,
             host,
             run: lease.run,
-            left: left.plus(stall),
+            left: left.plus(lease.stall_left(now)),
         })
     }
 }
 
 impl TrackedLease {
+    fn new(replica: ReplicaId, run: Span, cores: u16) -> Self {
+        Self { replica, run, cores, started_at: None, stalled_since: None }
+    }
+
+    /// Starts or ends a stall. Its length does not count as run time.
+    fn set_stalled(&mut self, is_stalled: bool, now: Timestamp) {
+        if is_stalled {
+            self.stalled_since = self.stalled_since.or(Some(now));
+        } else if let Some(since) = self.stalled_since.take() {
+            self.started_at = self.started_at.map(|at| at.plus(now.since(since)));
+        }
+    }
+
+    fn stall_left(&self, now: Timestamp) -> Span {
+        self.stalled_since.map_or(Span::ZERO, |since| now.since(since).max(STALL_MIN))
+    }
+
+    fn elapsed(&self, now: Timestamp) -> Span {
+        self.started_at.map_or(Span::ZERO, |at| self.stalled_since.unwrap_or(now).since(at))
+    }
+
     /// The estimated remaining run time. An overdue lease is assumed to need half its elapsed time.
     fn time_left(&self, now: Timestamp) -> Span {
-        let elapsed = self.started_at.map_or(Span::ZERO, |at| now.since(at));
+        let elapsed = self.elapsed(now);
         if elapsed < self.run { self.run.minus(elapsed) } else { Span(elapsed.0 / 2) }
     }
 }

@@ -241,6 +241,13 @@ impl<R: Resources> LeaseTable<R> {
         None
     }
 
+    /// The ready leases that need more than `cores`.
+    pub(super) fn ready_wider_than(&self, cores: u32) -> Vec<ReplicaId> {
+        let is_wider =
+            |replica: &ReplicaId| self.get(*replica).is_some_and(|it| it.cores() > cores);
+        self.ready.iter().copied().filter(is_wider).collect()
+    }
+
     /// Takes the next ready lease.
     pub(super) fn start_run(&mut self) -> Option<Run<R>> {
         self.start(*self.ready.front()?)

@@ -27,6 +27,8 @@ pub struct Protocol<R: Resources> {
     pipeline: Pipeline<R>,
     session: Option<Session>,
     conditions: Conditions,
+    /// The cores that the governor allows for all projects together; 0 if paused or unknown.
+    cores: u32,
     spool: SpoolState,
     is_draining: bool,
     acknowledged: u64,
@@ -48,6 +50,7 @@ impl<R: Resources> Protocol<R> {
             pipeline: Pipeline::recover(config, recovered, now),
             session: None,
             conditions: Conditions::UNKNOWN,
+            cores: 0,
             spool: SpoolState::Writable,
             is_draining: false,
             acknowledged: 0,
@@ -112,6 +115,15 @@ impl<R: Resources> Protocol<R> {
     /// Sets the governor's current restrictions.
     pub fn set_conditions(&mut self, conditions: Conditions) {
         self.conditions = conditions;
+    }
+
+    /// Sets the cores that the governor allows. After a change, the lease request is sent again.
+    pub(crate) fn update_cores(&mut self, cores: u32) {
+        if std::mem::replace(&mut self.cores, cores) != cores
+            && let Some(session) = &mut self.session
+        {
+            session.repeat_request();
+        }
     }
 
     /// The first message for a new stream.
@@ -201,6 +213,11 @@ impl<R: Resources> Protocol<R> {
         // An older coordinator would never lease a returned unit to this host again.
         if self.conditions.returns_queue && self.unstarted_outcome() == Outcome::Returned {
             self.return_unstarted(|_| true);
+        }
+        if self.cores > 0 {
+            for replica in self.leases().ready_wider_than(self.cores) {
+                self.pipeline.return_lease(replica, self.unstarted_outcome());
+            }
         }
         let mut conditions = self.conditions;
         conditions.requests_leases &= !self.is_draining && self.spool != SpoolState::Reported;

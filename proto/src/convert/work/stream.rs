@@ -75,7 +75,7 @@ impl From<Outbound> for worker_message::Message {
         match message {
             Outbound::Want(Want { leases, outlook, slots }) => {
                 let outlook = Some(outlook.into());
-                Self::Want(v1::Want { leases, outlook, slots, is_data_limited: false })
+                Self::Want(v1::Want { leases, outlook, slots, ..Default::default() })
             }
             Outbound::Renew(renewals) => {
                 Self::Renew(v1::Renew { renewals: renewals.into_iter().map(Into::into).collect() })

@@ -143,7 +143,7 @@ impl Coordinator {
     fn set_slots(&mut self, index: u32, slots: u16, now: Timestamp) -> Result<(), Fault> {
         let Some(host) = self.session(index).host else { return Ok(()) };
         self.session(index).slots = slots;
-        let presence = Presence { host, slots, gives_back: true };
+        let presence = Presence { host, slots, gives_back: true, cores: slots };
         self.execute(ConnectCommand(presence), now).map(drop)
     }
 

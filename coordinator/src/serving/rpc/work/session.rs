@@ -102,10 +102,10 @@ impl OwnerChannel {
 }
 
 impl Session {
-    /// Updates the number of replicas that the worker runs in parallel.
-    pub(super) async fn set_slots(&mut self, slots: u32) -> Result<(), Status> {
-        let slots = u16::try_from(slots).unwrap_or(u16::MAX);
-        let presence = Presence { slots, gives_back: true, ..self.presence };
+    /// Updates the number of replicas that the worker runs in parallel, and the cores of one.
+    pub(super) async fn set_slots(&mut self, slots: u32, cores: u32) -> Result<(), Status> {
+        let [slots, cores] = [slots, cores].map(|it| u16::try_from(it).unwrap_or(u16::MAX));
+        let presence = Presence { slots, cores, gives_back: true, ..self.presence };
         if presence != self.presence {
             self.presence = presence;
             self.announce_presence().await?;

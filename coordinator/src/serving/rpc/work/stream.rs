@@ -63,6 +63,7 @@ pub(super) async fn serve(
         Box::pin(hello::register(&shared, &caller, greeting.capabilities, process)).await?;
     let engine = shared.engine.clone();
     let superseded = connection.superseded.clone();
+    let slots = host.capabilities.slots;
     let mut session = Session {
         ended_jobs: shared.hub.ended(),
         shared,
@@ -71,7 +72,7 @@ pub(super) async fn serve(
         access: caller.access,
         block: caller.block,
         availability: AvailabilityForecast::ALWAYS,
-        presence: Presence { host: host.id, slots: host.capabilities.slots, gives_back: false },
+        presence: Presence { host: host.id, slots, gives_back: false, cores: slots },
         credit: Credit::new(&host),
         connection,
         outbound,
@@ -203,7 +204,7 @@ impl Session {
                 self.availability = convert::outlook(want.outlook).map_err(status::wire)?;
                 self.set_data_limited(want.is_data_limited);
                 if let Some(slots) = want.slots {
-                    self.set_slots(slots).await?;
+                    self.set_slots(slots, want.cores).await?;
                 }
                 self.set_demand(want.leases).await
             }
