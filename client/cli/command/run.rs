@@ -50,7 +50,7 @@ impl Run {
         // `fetch` names the failed units itself.
         print_outputs(context, &context.session().await?.0, job, self.output.is_empty()).await?;
         if !self.output.is_empty() {
-            return Fetch { job, to: self.to, temporary: false }.run(context).await;
+            Fetch { job, to: self.to, temporary: false }.run(context).await?;
         }
         let v1::UnitCounts { done, total, .. } = ended.units.unwrap_or_default();
         if done < total {

@@ -27,6 +27,9 @@ pub(crate) fn run_prints_each_values_output_in_order() -> Result<(), String> {
     let output = lab.command(&[&run[..], &["echo {}; test {} = 1", ":::", "1", "2"]].concat());
     assert_fails(&output, 1, "exited with code 1");
     assert_eq!(stdout(&output), "1\n");
+    let keeping = ["--output", "n", "--to", "kept", "echo {} > n; test {} = 1", ":::", "1", "2"];
+    assert_fails(&lab.command(&[&run[..], &keeping].concat()), 1, "exited with code 1");
+    assert_eq!(text_of(&crate::grid::files(&lab.path("kept")), "0-n"), "1\n");
     Ok(())
 }
 
