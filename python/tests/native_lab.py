@@ -1,7 +1,9 @@
 """A grid with two workers that run native jobs, and the images of the tests."""
 
+import json
 import os
 import shutil
+import socket
 import tempfile
 from pathlib import Path
 
@@ -12,6 +14,7 @@ from manyhands._private import Child, join_as_scientist, run, settings
 from prerequisites import require_grid
 
 IMAGES = Path(__file__).parent / "images"
+WORKERS = ("first", "second")
 
 MEMORY_FOLDER, MEMORY_BYTES_MIN = "/dev/shm", 8 << 30
 
@@ -33,38 +36,64 @@ def fast_folder() -> str:
 class Lab:
     """Its workers are in the group `lab`, and have two slots each."""
 
-    def __init__(self, image):
-        self.program, self.image = os.environ["MANYHANDS"], IMAGES / image
+    def __init__(self, image=None):
+        self.program, self.image = os.environ["MANYHANDS"], image and IMAGES / image
         self.folder = tempfile.TemporaryDirectory(prefix="manyhands-lab-", dir=fast_folder())
-        self.profile, self.children = self.path("scientist"), []
+        self.profile, self.data, self.children = self.path("scientist"), self.path("grid"), {}
+        with socket.socket() as listener:
+            listener.bind(("127.0.0.1", 0))
+            self.address = f"127.0.0.1:{listener.getsockname()[1]}"
 
     def path(self, name):
         return os.path.join(self.folder.name, name)
 
-    def start(self, name, *arguments):
-        self.children.append(Child(self.program, list(arguments), self.path(f"{name}.log")))
-        self.children[-1].read_line()
-
     def __enter__(self):
         try:
-            data = self.path("grid")
-            self.start("grid", "coordinator", "--data", data, "--listen", "127.0.0.1:0")
-            join_as_scientist(self.program, data, self.profile)
-            key = run(self.program, "--profile", self.profile, "key")
-            for name in ("first", "second"):
-                invite = run(self.program, "invite", "--data", data, "--group", "lab")
-                config = Path(self.path(f"{name}.toml"))
-                config.write_text(settings(invite, self.path(name), 2, "4 GiB", key))
-                self.start(name, "worker", "--yes", "--config", str(config))
+            Path(self.path("coordinator.toml")).write_text("lan = false")
+            self.start("coordinator")
+            join_as_scientist(self.program, self.data, self.profile)
+            for name in WORKERS:
+                invite = self.manyhands("invite", "--data", self.data, "--group", "lab")
+                text = settings(invite, self.path(name), 2, "4 GiB", self.manyhands("key"))
+                Path(self.path(f"{name}.toml")).write_text(text)
+                self.start(name)
         except BaseException:
             self.__exit__()
             raise
         return self
 
     def __exit__(self, *error):
-        for child in reversed(self.children):
+        for child in reversed(self.children.values()):
             child.stop()
         self.folder.cleanup()
+
+    def start(self, name):
+        """Starts the coordinator or a worker, and waits until it is ready."""
+        coordinator = ["coordinator", "--data", self.data, "--listen", self.address]
+        arguments = ["worker", "--yes"] if name in WORKERS else coordinator
+        arguments += ["--config", self.path(f"{name}.toml")]
+        self.children[name] = Child(self.program, arguments, self.path(f"{name}.log"))
+        self.children[name].read_line()
+
+    def kill(self, name):
+        process = self.children.pop(name).process
+        process.kill()
+        process.wait()
+        process.stdout.close()
+
+    def manyhands(self, *arguments):
+        return run(self.program, "--profile", self.profile, *arguments)
+
+    def jobs(self):
+        return sorted(json.loads(self.manyhands("jobs", "--json")), key=lambda job: job["id"])
+
+    def unit_file(self, name):
+        """The file that a running unit has written to its /tmp, and that unit's worker."""
+        for worker in WORKERS:
+            for folder, _, files in os.walk(self.path(f"{worker}/native-jobs/runner")):
+                if name in files:
+                    return Path(folder, name), worker
+        return None
 
     def grid(self, **options):
         """Without `hosts`, both workers must agree."""

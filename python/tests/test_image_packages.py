@@ -121,7 +121,7 @@ def test_rdkit_survives_a_killed_worker(tmp_path):
     with Lab("chemistry.yml") as lab:
         prefix = lab.path("environment")
         subprocess.run(["micromamba", "create", "-yqp", prefix, "-f", lab.image], check=True)
-        victim = lab.children[1].process
+        victim = lab.children["first"].process
         process = subprocess.run(
             [f"{prefix}/bin/python", "-B", script, lab.image, str(victim.pid)],
             env={**os.environ, "PYTHONPATH": str(package.parents[1]),

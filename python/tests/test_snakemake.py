@@ -9,10 +9,11 @@ import stat
 
 import pytest
 
-from test_snakemake_lab import eventually, finish, lab, project  # noqa: F401
+from native_lab import Lab, require_native
+from snakemake_project import Project, eventually, finish
 
-# flake8 takes the parameters for redefinitions of the imported fixtures.
-# flake8: noqa: F811
+require_native()
+pytest.importorskip("snakemake")
 
 FEATURES = r"""
     configfile: "config.yaml"
@@ -119,12 +120,28 @@ BLOCKED = """
 PYTHON = "channels: [conda-forge]\ndependencies: [python=3.12, six]\n"
 
 
+@pytest.fixture(scope="module")
+def lab():
+    with Lab() as lab:
+        yield lab
+
+
+@pytest.fixture
+def project(lab, tmp_path):
+    project = Project(tmp_path / "my project", lab)
+    yield project
+    for process in project.processes:
+        process.kill()
+        process.wait()
+        process.stdout.close()
+
+
 def new_jobs(lab, before):
     return lab.jobs()[len(before):]
 
 
-def test_workflow_gives_the_files_of_a_local_run(project, monkeypatch):
-    monkeypatch.setitem(project.lab.env, "LAB_NAME", "Ada's lab")
+def test_workflow_gives_the_files_of_a_local_run(project):
+    project.env["LAB_NAME"] = "Ada's lab"
     project.write({
         "Snakefile": FEATURES,
         "config.yaml": "mark: '!'",
@@ -163,7 +180,7 @@ def test_workflow_gives_the_files_of_a_local_run(project, monkeypatch):
     assert "Nothing to be done" in project.run()
 
     shutil.rmtree(project.folder / "out")
-    monkeypatch.setitem(project.lab.env, "TMPDIR", "/tmp")
+    project.env["TMPDIR"] = "/tmp"
     project.run_locally()
     assert on_grid == project.files("out")
 
@@ -292,25 +309,24 @@ def test_job_fails_if_its_grid_job_is_cancelled(project):
     assert "cancelled" in finish(process, code=1).partition("message:")[2].splitlines()[0]
 
 
-def test_unknown_grid_is_reported_at_the_start(project, monkeypatch, tmp_path):
-    monkeypatch.setitem(project.lab.env, "MANYHANDS_PROFILE", str(tmp_path / "nobody"))
+def test_unknown_grid_is_reported_at_the_start(project, tmp_path):
+    project.env["MANYHANDS_PROFILE"] = str(tmp_path / "nobody")
     project.write({"Snakefile": BLOCKED.format("never")})
     assert "cannot use the grid" in project.run(code=1)
 
 
 @pytest.mark.long
-def test_workflow_outlasts_restarts_of_the_coordinator_and_a_worker(project):
-    lab_ = project.lab
+def test_workflow_outlasts_restarts_of_the_coordinator_and_a_worker(project, lab):
     project.write({"Snakefile": BLOCKED.format("restarted")})
     process = project.start()
-    marker, worker = eventually(lambda: lab_.unit_file("restarted"))
-    lab_.kill("coordinator")
+    marker, worker = eventually(lambda: lab.unit_file("restarted"))
+    lab.kill("coordinator")
     assert any("Waiting for the coordinator" in line for line in process.stdout)
-    lab_.kill(worker)
+    lab.kill(worker)
     marker.unlink()
-    lab_.start("coordinator")
-    lab_.start(worker)
-    marker, _ = eventually(lambda: lab_.unit_file("restarted"))
+    lab.start("coordinator")
+    lab.start(worker)
+    marker, _ = eventually(lambda: lab.unit_file("restarted"))
     marker.with_name("go").touch()
     finish(process)
     assert project.read("result") == "done\n"
@@ -326,7 +342,7 @@ def test_jobs_wait_for_the_quota_of_open_jobs(project):
             resources: mem_mb=lambda wildcards: int(wildcards.n), runtime=5
             shell: "touch {output}"
     """})
-    quota = ["scientist", project.lab.manyhands("key"), "--data", "grid", "--jobs"]
+    quota = ["scientist", project.lab.manyhands("key"), "--data", project.lab.data, "--jobs"]
     project.lab.manyhands(*quota, "1")
     try:
         project.run()
