@@ -2,7 +2,7 @@
 # A unit's command: unpacks its files, follows plan.sh, and packs result.tar. The variables that
 # are not set here come from plan.sh. Needs bash 4.4, GNU tar, findutils, grep and awk.
 #
-# A unit that fails returns no files. So a job's failure is a status in the archive, beside its logs.
+# A failed unit returns no files. So a job's failure is a status in the archive, beside its logs.
 
 top=$PWD
 result=$top/result

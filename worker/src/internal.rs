@@ -38,10 +38,7 @@ impl RawConfig {
         }
         self.project.extend(self.invite.take().map(RawProject::new));
         let [project] = &mut self.project[..] else {
-            return Err(
-                "--native needs exactly one project; for several, use [project.native] in \
-                        the settings file",
-            );
+            return Err("--native needs one project; for several, use [project.native]");
         };
         let listed = &mut project.native.get_or_insert_default().signers;
         let new: Vec<_> = signers.iter().filter(|key| !listed.contains(key)).collect();
