@@ -185,7 +185,8 @@ impl ImageCache {
 impl<'a> Source<'a> {
     fn at(path: &'a Path) -> Result<Self, ImageError> {
         let metadata = path.metadata().map_err(at(path))?;
-        let is_list = matches!(path.extension().and_then(OsStr::to_str), Some("txt" | "lock"));
+        let extension = path.extension().and_then(OsStr::to_str).unwrap_or_default();
+        let lower_case = extension.to_lowercase();
         if path.join("conda-meta").is_dir() {
             let problem = "it is an installed conda environment; give `image` its environment \
                            file, or the lock file that `conda list --explicit` prints";
@@ -195,10 +196,14 @@ impl<'a> Source<'a> {
             tree.add("", path, &[], None).map(|()| Self::Folder(tree))
         } else if !metadata.is_file() {
             Err(bad_source(path, "it is neither a file nor a folder"))
-        } else if is_list || conda::is_yaml(path) {
+        } else if metadata.len() == 0 {
+            Err(bad_source(path, "it is empty"))
+        } else if !["lock", "txt", "yaml", "yml"].contains(&&*lower_case) {
+            Ok(Self::Archive(path))
+        } else if extension == lower_case {
             Ok(Self::Conda(path))
         } else {
-            Ok(Self::Archive(path))
+            Err(bad_source(path, format!("conda needs its name to end in `.{lower_case}`")))
         }
     }
 

@@ -164,7 +164,7 @@ impl Environment {
     }
 }
 
-pub(crate) fn is_yaml(path: &Path) -> bool {
+fn is_yaml(path: &Path) -> bool {
     matches!(path.extension().and_then(OsStr::to_str), Some("yml" | "yaml"))
 }
 
@@ -254,10 +254,18 @@ fn run(command: &mut Command) -> Result<Vec<u8>, ImageError> {
         return Ok(output.stdout);
     }
     let text = [output.stdout, output.stderr].join(&b'\n');
-    let text = String::from_utf8_lossy(&text);
-    let lines: Vec<&str> = text.lines().filter(|line| !line.trim().is_empty()).collect();
     Err(ImageError::Install {
         program: program.file_name().unwrap_or_default().to_string_lossy().into_owned(),
-        output: lines[lines.len().saturating_sub(OUTPUT_LINES)..].join("\n"),
+        output: excerpt(&String::from_utf8_lossy(&text)),
     })
+}
+
+/// The end of a failed program's output. Micromamba prints an error among its whole debug log.
+fn excerpt(output: &str) -> String {
+    let is_noise = |line: &str| {
+        let words: Vec<&str> = line.split_whitespace().take(2).collect();
+        matches!(words[..], [] | ["trace" | "debug" | "info", "libmamba"])
+    };
+    let lines: Vec<&str> = output.lines().filter(|line| !is_noise(line)).collect();
+    lines[lines.len().saturating_sub(OUTPUT_LINES)..].join("\n")
 }

@@ -118,6 +118,8 @@ fn sources_that_make_no_image_are_explained() {
     write(folder.path(), "scripts/run.sh", b"#!/bin/sh\n", 0o755);
     write(folder.path(), "image.sif", &[1; 2_000], 0o644);
     write(folder.path(), "editable.yml", b"dependencies:\n  - pip:\n    - -e .\n", 0o644);
+    write(folder.path(), "empty.yml", b"", 0o644);
+    write(folder.path(), "upper.YML", b"dependencies: [jq]", 0o644);
     write(folder.path(), "saved.tar", &tar(&[(Regular, "oci-layout", "", 2)]), 0o644);
     write(folder.path(), "cut.tar", &tar(&[(Regular, "a", "", 9_000)])[..4_096], 0o644);
     write(folder.path(), "nested.tar", &tar(&[(Regular, "root/bin/sh", "", 2)]), 0o644);
@@ -127,6 +129,8 @@ fn sources_that_make_no_image_are_explained() {
         ("scripts", "no Linux program"),
         ("image.sif", "an image is a conda environment file"),
         ("editable.yml", if cfg!(target_os = "linux") { "installs a folder" } else { "Linux" }),
+        ("empty.yml", "it is empty"),
+        ("upper.YML", "end in `.yml`"),
         ("saved.tar", "docker export"),
         ("nested.tar", "tar -C root"),
         ("cut.tar", "truncated"),

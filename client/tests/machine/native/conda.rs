@@ -6,6 +6,7 @@ use manyhands_test_support::trial::{needs_full_run, needs_programs};
 
 use super::{Lab, text_of};
 use crate::grid::{JobNumber, example};
+use crate::process::stderr;
 
 /// These tests download packages, as others download pinned sources.
 fn start() -> Result<Lab, String> {
@@ -31,6 +32,9 @@ pub(crate) fn environment_is_reproducible_and_has_its_own_prefix_and_glibc() -> 
                   grep -c 'GNU C Library.* 2[.]34' $(grep -m 1 -o '/.*/libc.so.6' /proc/self/maps)";
     let printed = lab.succeed(&["run", "--hosts", "lab", script, ":::", "1"]);
     assert_eq!(printed, "application/gzip\n/opt/env\n1\n");
+    fs::write(lab.path("tabs.yml"), "dependencies:\n\t- file").unwrap();
+    let error = stderr(&lab.command(&["image", "tabs.yml"]));
+    assert!(error.contains("line 2") && error.lines().count() < 10, "{error}");
     Ok(())
 }
 
