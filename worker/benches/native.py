@@ -128,7 +128,7 @@ def bare(steps: int, units: int) -> tuple[float, float]:
 
 
 def hyperqueue(steps: int, units: int) -> float:
-    with LocalCluster(Path("hq"), WorkerConfig(cores=SLOTS)) as cluster:
+    with LocalCluster(worker_config=WorkerConfig(cores=SLOTS)) as cluster:
         client, job = cluster.client(), Job()
         for _ in range(units):
             job.program([os.path.abspath("work"), str(steps)])
