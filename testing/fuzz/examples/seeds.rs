@@ -281,6 +281,7 @@ fn manifest() -> Result<(), Failure> {
         kind: v1::Kind::Step.into(),
         memory_bytes_max: 1 << 26,
         profile: 2,
+        native: None,
     };
     let salt = vec![4; 16].into();
     let file = v1::Artefact { inline: None, salt, ..artefact("a.fil") };
@@ -346,7 +347,7 @@ fn stage(mut manifest: v1::Manifest) -> v1::Manifest {
         Origin::Stage(Stage { manifest, is_first_only: false, selection: Some(selection) })
     };
     let origins = [
-        ("previous", Origin::Previous(Previous { first: None })),
+        ("previous", Origin::Previous(Previous::default())),
         ("grid", stage(Selection::Grid(grid))),
         ("listed", stage(Selection::Listed(listed))),
     ];
@@ -354,6 +355,7 @@ fn stage(mut manifest: v1::Manifest) -> v1::Manifest {
         output: "stdout".to_owned(),
         path: Some(path.to_owned()),
         origin: Some(origin),
+        ..Default::default()
     }));
     manifest.app.iter_mut().for_each(|app| app.profile = 5);
     manifest.policy.iter_mut().for_each(|policy| policy.confidence = None);
