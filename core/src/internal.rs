@@ -42,6 +42,7 @@ pub use crate::store::Voucher as Contributor;
 pub use crate::trust::Reached as AchievedBound;
 pub use crate::trust::job_stats::Test as CheckKind;
 pub use crate::unit::dispute::UnderWay as ActiveDispute;
+pub use crate::unit::logs::{LOG_TAIL_BYTES, Logs};
 pub use crate::worker::cores::CoreTable;
 
 // Variants with fields. An alias works in patterns too.

@@ -6,6 +6,8 @@
 mod dataflow;
 pub mod dispute;
 pub mod eligibility;
+mod log_source;
+pub(crate) mod logs;
 pub(crate) mod mismatch;
 pub mod party;
 pub mod replica;
@@ -416,14 +418,16 @@ impl WorkUnit {
         }
     }
 
-    /// Whether any replica stores an output inline.
-    pub(crate) fn has_inline_outputs(&self) -> bool {
+    /// Whether any replica stores an output inline, or has logs.
+    pub(crate) fn has_content(&self) -> bool {
         let mut outputs = self.replicas.iter().flat_map(Replica::outputs);
         outputs.any(|output| output.inline.is_some())
+            || self.replicas.iter().any(|replica| replica.logs.is_some())
     }
 
-    /// Drops all inline outputs, keeping their digests.
-    pub(crate) fn forget_inline_outputs(&mut self) {
+    /// Drops all logs and inline outputs, keeping the outputs' digests.
+    pub(crate) fn forget_content(&mut self) {
+        self.replicas.iter_mut().for_each(|replica| replica.logs = None);
         self.drop_inline(None);
     }
 

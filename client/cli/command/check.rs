@@ -338,7 +338,7 @@ impl Check {
         local.record(job, first, &run);
         findings.add_replicates(first, replicates::warning(local, job, first, &run).await?);
         if let Some(folder) = &folder {
-            save_outputs(folder, &sample::outputs(&run), &run.log, terminal)?;
+            save_outputs(folder, &sample::kept_outputs(&run), &run.log, terminal)?;
         }
         let rules = self.rules();
         let heap_warning = |unit: Unit, run: RunReport| {

@@ -108,6 +108,8 @@ fn replica(index: u32, number: u16, is_reported: bool) -> Replica {
         lineage: Vec::new(), // resumes no other host's checkpoint
         failure: None,
         leased_at: NOW,
+        reported_at: is_reported.then_some(NOW),
+        logs: None,
         resumed_from: None,
         checkpoint: None,
         sealed: None,

@@ -25,6 +25,7 @@ pub use crate::job::workflow::DefineWorkflow;
 use crate::schedule::host_tracker::Presence;
 use crate::trust::commitment::Salt;
 use crate::trust::statement::{Class, Proof};
+use crate::unit::logs::Logs;
 use crate::unit::replica::{CheckpointRef, Output, Usage, answer};
 
 /// A request to the [`engine`](crate::engine).
@@ -224,6 +225,8 @@ pub struct ReplicaReport {
     /// For a self-assigned unit, the salt that opens the host's
     /// [commitment](crate::unit::replica::Replica::sealed).
     pub salt: Option<Box<Salt>>,
+    /// What the program printed.
+    pub logs: Option<Box<Logs>>,
 }
 
 /// A host's signature on a result.
@@ -239,7 +242,7 @@ impl ReplicaReport {
     /// Creates a report without a signature.
     #[must_use]
     pub fn unsigned(replica: ReplicaId, outcome: Outcome) -> Self {
-        Self { replica, outcome, signed: None, salt: None }
+        Self { replica, outcome, signed: None, salt: None, logs: None }
     }
 }
 

@@ -8,6 +8,7 @@ use crate::base::limits::INLINE_BYTES_MAX;
 use crate::base::path;
 use crate::base::time::Timestamp;
 use crate::trust::statement::{Class, Proof};
+use crate::unit::logs::Logs;
 
 /// One host's attempt at a unit.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,6 +35,11 @@ pub struct Replica {
     pub lineage: Vec<VolunteerId>,
     /// When the replica was leased.
     pub leased_at: Timestamp,
+    /// When its host reported it, which is never before `leased_at`. `None` if it did not, and in
+    /// rows of earlier releases.
+    pub reported_at: Option<Timestamp>,
+    /// What it printed. Boxed, because few replicas have any.
+    pub logs: Option<Box<Logs>>,
     /// The checkpoint from which it started. Boxed, because few replicas have one.
     pub resumed_from: Option<Box<CheckpointRef>>,
     /// The furthest checkpoint of its chain that is known to the coordinator.

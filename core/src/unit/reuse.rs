@@ -70,6 +70,8 @@ impl WorkUnit {
             copy.add(copy_replica(vote, copy.next_number(), chain));
         }
         let first = copy.first_valid()?.number;
+        let source = self.log_source().filter(|_| job.policy.log_bytes_max > 0);
+        copy.replica_mut(first)?.logs = source.and_then(|it| it.logs.clone());
         if let ReplicaState::Success { outputs, .. } = &mut copy.replica_mut(first)?.state {
             *outputs = canonical.outputs().to_vec();
         }
@@ -92,6 +94,7 @@ fn copy_replica(replica: &Replica, number: u16, chain: u16) -> Replica {
         sealed: None,
         resumed_from: None,
         checkpoint: None,
+        logs: None,
         ..replica.clone()
     }
 }

@@ -67,11 +67,8 @@ impl HostGroup {
                 continue;
             }
             reported += leased.leases.len();
-            let report = |lease: &LeaseGrant| ReplicaReport {
-                replica: lease.replica,
-                outcome: success(self.text(*host)),
-                signed: None,
-                salt: None,
+            let report = |lease: &LeaseGrant| {
+                ReplicaReport::unsigned(lease.replica, success(self.text(*host)))
             };
             let reports = leased.leases.iter().map(report).collect();
             grid.send(Command::Report(Report { host: *host, reports }));

@@ -122,7 +122,7 @@ fn signed_contradiction_is_stored_as_evidence() {
     let report = |grid: &mut Grid, host, replica, outcome| {
         let proof = Proof { signature: Signature([3; 64]), path: Path::default() };
         let signed = Some(Box::new(Signed { manifest, proof }));
-        grid.send_report(host, ReplicaReport { replica, outcome, signed, salt: None })
+        grid.send_report(host, ReplicaReport { replica, outcome, signed, salt: None, logs: None })
     };
     let first = grid.lease_one(hosts[0]).replica;
     report(&mut grid, hosts[0], first, step_success("truth"));

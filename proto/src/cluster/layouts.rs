@@ -26,7 +26,7 @@ use manyhands_core::host::availability::AvailabilityForecast;
 use manyhands_core::host::lease::Replay;
 use manyhands_core::host::volunteer::CodeKind;
 use manyhands_core::internal::{
-    AccountAction, AccountError, BlobAccess, ChangeAccount, HostChoice, Isa, NativeApp,
+    AccountAction, AccountError, BlobAccess, ChangeAccount, HostChoice, Isa, Logs, NativeApp,
     NativeOffer, ReaderChange, RestrictionError, RestrictionKeys, SetGroup, Uptime,
 };
 use manyhands_core::job::ReuseCursor;
@@ -121,7 +121,8 @@ layouts! {
         Renew { host, renewals }
         Renewal { replica, progress_ppm, checkpoint }
         Report { host, reports }
-        ReplicaReport { replica, outcome, signed, salt }
+        ReplicaReport { replica, outcome, signed, salt, logs }
+        Logs { stderr, stdout }
         Signed { manifest, proof }
         Cancel { job, by }
         Retry { job, by, raised }

@@ -224,8 +224,7 @@ impl<I: Instance> Run<I> {
             state.and_then(|state| frame::hash(|sink| state.encode(sink, self.step, &self.host)));
         self.host.hit_memory_limit = self.instance.get(GROWTH_WORD) == u64::from(GROWTH_OVER_LIMIT);
         let outcome = termination.into_outcome(&mut self.host);
-        let (log, discarded_files) = (self.host.log.text(), self.host.discarded_files);
-        RunReport { outcome, usage, state_hash, log, left: discarded_files }
+        RunReport { state_hash, ..self.host.report(outcome, usage) }
     }
 
     fn end_warm_up(&mut self) {

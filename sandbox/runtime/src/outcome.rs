@@ -18,6 +18,8 @@ pub struct RunReport {
     pub state_hash: Option<[u8; 32]>,
     /// The head and the tail of the guest's standard error.
     pub log: String,
+    /// The end of the guest's standard output, after an app error. Otherwise that is an output.
+    pub stdout_tail: String,
     /// The first files that matched no output pattern, or that a failed run wrote. Empty in a
     /// report from a slot.
     pub left: Vec<String>,
@@ -32,6 +34,7 @@ impl RunReport {
             usage: Usage::default(),
             state_hash: None,
             log: String::new(),
+            stdout_tail: String::new(),
             left: Vec::new(),
         }
     }

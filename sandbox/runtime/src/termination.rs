@@ -5,10 +5,13 @@ use manyhands_prepare::backtrace::Frame;
 use crate::errno::Stop;
 use crate::failure::{AppError, AppErrorKind, HostError, Limit};
 use crate::host::HostState;
-use crate::outcome::Outcome;
+use crate::outcome::{Outcome, RunReport, Usage};
 
 /// How much of the guest's standard error an app error includes.
 const MESSAGE_BYTES_MAX: usize = 2 << 10;
+
+/// How much of a failed guest's standard output its report includes.
+const STDOUT_TAIL_BYTES: usize = 64 << 10;
 
 /// The reason why a guest will not be called again.
 #[derive(Debug, Clone)]
@@ -54,5 +57,16 @@ impl Termination {
         let memory_limit_bytes =
             (is_portable && host.hit_memory_limit).then_some(host.limits.memory_bytes);
         Outcome::AppError(AppError { kind, message, memory_limit_bytes, stack })
+    }
+}
+
+impl HostState {
+    /// The report of a run that has ended with this outcome.
+    pub(crate) fn report(&mut self, outcome: Outcome, usage: Usage) -> RunReport {
+        let stdout = if matches!(outcome, Outcome::AppError(_)) { &self.stdout[..] } else { &[] };
+        let tail = &stdout[stdout.len().saturating_sub(STDOUT_TAIL_BYTES)..];
+        let stdout_tail = String::from_utf8_lossy(tail).into_owned();
+        let left = std::mem::take(&mut self.discarded_files);
+        RunReport { outcome, usage, state_hash: None, log: self.log.text(), stdout_tail, left }
     }
 }

@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::internal::Logs;
 use manyhands_prepare::embedding::{Entry, Layout, embed};
 use manyhands_prepare::prepare;
 use manyhands_sandbox::embedded::{Instance, Run, Thrown, WarmState};
@@ -105,7 +106,10 @@ impl<I: Instance + Default> Slot<I> {
         if let Outcome::HostError(error) = &report.outcome {
             return Some(failure(error));
         }
-        Some(Envelope::new("finished", 0, "", Finished::of(&report)?.encode_to_vec()))
+        // The body is compared across engines and releases, so the logs travel beside it.
+        let logs = Logs::new(&report.log, &report.stdout_tail).unwrap_or_default();
+        let logs = format!("{}\0{}", logs.stderr.replace('\0', " "), logs.stdout);
+        Some(Envelope::new("finished", 0, &logs, Finished::of(&report)?.encode_to_vec()))
     }
 }
 

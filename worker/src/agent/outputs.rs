@@ -9,6 +9,7 @@ use manyhands_core::api::command::Outcome as ReportOutcome;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::ReplicaId;
 use manyhands_core::base::limits::INLINE_BYTES_SUM_MAX;
+use manyhands_core::internal::Logs;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_core::unit::replica::{self, CheckpointRef, Usage};
 use manyhands_core::worker::protocol::{Report, message_tail};
@@ -65,6 +66,8 @@ pub(super) async fn report(
         had_enough_memory: run.usage.had_enough_memory,
         file_bytes_peak: (!run.usage.is_resumed).then_some(run.usage.file_bytes_peak),
     };
+    let stderr = if job.program().is_some() { run.log } else { native::without_noise(&run.log) };
+    let logs = Logs::new(&stderr, &run.stdout_tail);
     let mut store = OutputStore { options, cache, blobs: Vec::new() };
     let outcome = match run.outcome {
         Outcome::Success(outputs) => match guest::unreturnable(&job.manifest, &outputs) {
@@ -92,7 +95,7 @@ pub(super) async fn report(
         Outcome::Drained(_) => ReportOutcome::Aborted,
         Outcome::Halted(halted) => store.store_replay(halted).await?,
     };
-    Ok((Report::new(replica, outcome), store.blobs))
+    Ok((Report { logs, ..Report::new(replica, outcome) }, store.blobs))
 }
 
 /// Moves a run's files into the cache, and collects their pins.

@@ -16,6 +16,7 @@ pub(crate) use self::images::{ImageStore, StoreError, UnpackedImage};
 use self::linux as system;
 #[cfg(not(target_os = "linux"))]
 use self::other as system;
+pub(crate) use self::spec::without_noise;
 pub use self::spec::{Control, NativeInput, NativeSpec, RunnerOptions, Unavailable, failure};
 pub use self::system::{Runner, unpack_image};
 pub(crate) use self::system::{has_pinned_level, run_init};

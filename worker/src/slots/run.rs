@@ -33,6 +33,7 @@ const CONTROL_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// An event in a run.
 #[derive(Debug, Clone)]
+#[expect(clippy::large_enum_variant, reason = "a run emits few events, and the type is released")]
 pub enum SlotEvent {
     /// The guest is about to be called.
     Started {

@@ -26,9 +26,8 @@ pub(super) struct WireError(pub(super) &'static str);
 
 /// A report with no usage, log or state hash.
 pub(super) fn empty_report(outcome: Outcome) -> RunReport {
-    let usage = Usage::default();
-    let log = String::new();
-    RunReport { outcome, usage, state_hash: None, log, left: Vec::new() }
+    let (usage, log, stdout_tail, left) = Default::default();
+    RunReport { outcome, usage, state_hash: None, log, stdout_tail, left }
 }
 
 pub(super) fn reply_frame(reply: SlotReply) -> SlotReplyFrame {
@@ -220,6 +219,7 @@ pub(super) fn from_report(report: RunReport) -> SlotReplyFrame {
         file_bytes_peak: report.usage.file_bytes_peak,
         state_hash: state_hash.unwrap_or_default(),
         log: report.log.into_bytes().into(),
+        stdout_tail: report.stdout_tail,
     }))
 }
 
@@ -284,7 +284,14 @@ pub(super) fn to_report(ended: v1::Ended) -> Result<RunReport, WireError> {
         is_resumed: ended.is_resumed,
     };
     let log = String::from_utf8_lossy(&ended.log).into_owned();
-    Ok(RunReport { outcome, usage, state_hash, log, left: Vec::new() })
+    Ok(RunReport {
+        outcome,
+        usage,
+        state_hash,
+        log,
+        stdout_tail: ended.stdout_tail,
+        left: Vec::new(),
+    })
 }
 
 fn to_output(output: v1::Output) -> Result<Output, WireError> {

@@ -39,7 +39,7 @@ pub(super) async fn check(
     let unit = local.load(job, index).await?;
     let first = local.run_loaded(job, index, unit.clone()).await?;
     if let Some(folder) = &folder {
-        save_outputs(folder, &sample::outputs(&first), &first.log, terminal)?;
+        save_outputs(folder, &sample::kept_outputs(&first), &first.log, terminal)?;
     }
     let Outcome::Success(outputs) = &first.outcome else {
         return Ok(ContainerRow::new(job, index, &first, None));
@@ -126,7 +126,7 @@ impl ContainerRow {
             cpu_ms: first.usage.cpu_ms,
             wall_ms: first.usage.wall_ms,
             memory_bytes_peak: first.usage.memory_bytes_peak,
-            printed: stdout_excerpt(outputs(first)),
+            printed: stdout_excerpt(first),
             log: first.log.clone(),
         }
     }

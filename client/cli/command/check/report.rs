@@ -63,7 +63,7 @@ pub(super) struct CheckRow {
     pub(super) made_resumable: bool,
     /// The checkpoint from which the second run was resumed.
     pub(super) checkpoint: Option<CheckpointRow>,
-    /// The beginning of its standard output.
+    /// The beginning of its standard output, or the end if it failed.
     pub(super) printed: Vec<String>,
     pub(super) log: String,
     #[serde(flatten)]
@@ -172,7 +172,7 @@ pub(super) fn row(
     findings: Findings,
 ) -> CheckRow {
     let draft = job_file.manifest.draft();
-    let run @ RunReport { outcome, usage, state_hash, log, left } = &runs.report.first;
+    let run @ RunReport { outcome, usage, state_hash, log, left, .. } = &runs.report.first;
     let (outcome, message, outputs) = match outcome {
         Outcome::Success(outputs) => ("success", None, outputs.as_slice()),
         Outcome::AppError(error) => {
@@ -185,7 +185,6 @@ pub(super) fn row(
             ("aborted", Some("the run was stopped".to_owned()), [].as_slice())
         }
     };
-    let printed = stdout_excerpt(outputs);
     let outputs: Vec<OutputRow> = outputs.iter().map(output_row).collect();
     let names: Vec<&str> = outputs.iter().map(|output| output.name.as_str()).collect();
     let unwritten =
@@ -225,7 +224,7 @@ pub(super) fn row(
         state_hash: state_hash.map(|hash| hex(&hash)),
         made_resumable: original.is_some(),
         checkpoint: None,
-        printed,
+        printed: stdout_excerpt(run),
         log: log.clone(),
         findings,
         native: None,
@@ -250,8 +249,15 @@ fn stack(run: &RunReport, module: &[u8]) -> Vec<String> {
     describe_stack(&error.stack, module, || Some(prepare(module).ok()?.bytes))
 }
 
-/// The first lines of standard output, followed by `…` if there is more.
-pub(super) fn stdout_excerpt(outputs: &[Output]) -> Vec<String> {
+/// The first lines of standard output, or the last ones after a failure. `…` stands for the rest.
+pub(super) fn stdout_excerpt(run: &RunReport) -> Vec<String> {
+    let Outcome::Success(outputs) = &run.outcome else {
+        let all = run.stdout_tail.trim_end();
+        let end = &all[all.ceil_char_boundary(all.len().saturating_sub(PRINTED_BYTES_MAX))..];
+        let skipped = end.lines().count().saturating_sub(PRINTED_LINES_MAX);
+        let cut = (skipped > 0 || end.len() < all.len()).then_some("…");
+        return cut.into_iter().chain(end.lines().skip(skipped)).map(str::to_owned).collect();
+    };
     let stdout = outputs.iter().find(|output| output.name == "stdout").map(|it| &it.content);
     let Some(Content::Inline(bytes)) = stdout else { return Vec::new() };
     let text = String::from_utf8_lossy(&bytes[..bytes.len().min(PRINTED_BYTES_MAX)]);

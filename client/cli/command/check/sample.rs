@@ -98,6 +98,15 @@ pub(super) fn outputs(run: &RunReport) -> Outputs {
     inline.collect()
 }
 
+/// What `--keep` saves: the outputs, or the end of standard output after a failure.
+pub(super) fn kept_outputs(run: &RunReport) -> Outputs {
+    let mut files = outputs(run);
+    if !run.stdout_tail.is_empty() {
+        files.insert(STDOUT.to_owned(), run.stdout_tail.clone().into());
+    }
+    files
+}
+
 /// The outputs of a sandbox run that are comparable with a native run's: the files that the job
 /// lists, and standard output even if it is empty.
 pub(super) fn job_outputs(run: &RunReport, job: &Manifest) -> Outputs {

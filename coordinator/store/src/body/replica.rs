@@ -2,7 +2,8 @@
 
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::{HostId, VolunteerId};
-use manyhands_core::base::time::Timestamp;
+use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::internal::Logs;
 use manyhands_core::store::StoreError;
 use manyhands_core::trust::statement::Proof;
 use manyhands_core::unit::replica::{
@@ -55,6 +56,13 @@ pub(super) struct ReplicaBody {
     /// 0 if the replica does not count toward the unit's failure limit, and in older formats.
     #[prost(uint32, tag = "40")]
     failure: u32,
+    /// The time from the lease to the report. Absent without a report, and in older formats.
+    #[prost(uint64, optional, tag = "25")]
+    reported_after_ms: Option<u64>,
+    #[prost(string, tag = "26")]
+    stderr: String,
+    #[prost(string, tag = "27")]
+    stdout: String,
 }
 
 #[derive(Clone, PartialEq, Oneof)]
@@ -150,6 +158,9 @@ impl From<&Replica> for ReplicaBody {
             chain: replica.chain.into(),
             lineage: replica.lineage.iter().map(|volunteer| volunteer.0).collect(),
             leased_at: replica.leased_at.0,
+            reported_after_ms: replica.reported_at.map(|at| at.since(replica.leased_at).0),
+            stderr: replica.logs.as_ref().map(|it| it.stderr.clone()).unwrap_or_default(),
+            stdout: replica.logs.as_ref().map(|it| it.stdout.clone()).unwrap_or_default(),
             resumed_from: replica.resumed_from.as_deref().map(CheckpointBody::from),
             checkpoint: replica.checkpoint.as_deref().map(CheckpointBody::from),
             end: end_body(&replica.state),
@@ -205,6 +216,8 @@ pub(super) fn replica(index: usize, body: ReplicaBody) -> Result<Replica, StoreE
         chain: narrow("chain", body.chain)?,
         lineage: body.lineage.into_iter().map(VolunteerId).collect(),
         leased_at: Timestamp(body.leased_at),
+        reported_at: body.reported_after_ms.map(|ms| Timestamp(body.leased_at).plus(Span(ms))),
+        logs: Logs::new(&body.stderr, &body.stdout),
         resumed_from: body.resumed_from.map(CheckpointRef::try_from).transpose()?.map(Box::new),
         checkpoint: body.checkpoint.map(CheckpointRef::try_from).transpose()?.map(Box::new),
         sealed: commitment(&body.commitment)?,

@@ -1,7 +1,7 @@
 //! Deletes a job that has ended. Queries no longer find it, and its blobs can be swept.
 //!
 //! Its unit rows remain, because credit, trust and evidence depend on who reported which result.
-//! `Expire` removes their inline outputs, in batches.
+//! `Expire` removes their inline outputs and logs, in batches.
 
 use crate::api::command::Delete;
 use crate::api::refusal::Refusal;

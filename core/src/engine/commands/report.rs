@@ -6,6 +6,7 @@ use crate::api::reply::{Reply, Reported};
 use crate::base::counter;
 use crate::base::id::{HostId, ReplicaId, UnitId};
 use crate::base::limits::BATCH_MAX;
+use crate::base::time::Timestamp;
 use crate::engine::state::context::{Context, Decision};
 use crate::engine::state::rows::Rows;
 use crate::engine::state::{check, outcome};
@@ -21,6 +22,7 @@ use crate::internal::CommitmentMismatch;
 use crate::store::{Store, StoreError};
 use crate::trust::commitment::{Commitment, Salt};
 use crate::unit::dispute::is_question as is_dispute_question;
+use crate::unit::logs::Logs;
 use crate::unit::replica::{Failure, Replica, ReplicaState, Usage, Verdict, answer};
 use crate::unit::{UnitState, WorkUnit};
 
@@ -62,7 +64,7 @@ fn report_one(
     if is_dispute_question(id) {
         return question::report(rows, host, item, cx);
     }
-    let ReplicaReport { outcome, signed, salt, .. } = item;
+    let ReplicaReport { outcome, signed, salt, logs, .. } = item;
     let replica = unit.replica(id.number).ok_or(Refusal::UnknownLease(id))?;
     if replica.host != host {
         // The return may be a repeat, and the replica's number since reused for another host.
@@ -95,6 +97,7 @@ fn report_one(
     }
     fair_share::charge_report(rows, id, &outcome, cx);
     end_lease(rows, id, outcome, signed, cx);
+    record_details(rows, id, logs, cx.now);
     let Some(replica) = rows.replica_mut(id) else {
         return Ok(Reported::Accepted);
     };
@@ -133,6 +136,25 @@ fn end_lease(
     (replica.signed, replica.failure) = (signed.map(|signed| Box::new(signed.proof)), None);
     if was_expired {
         late::abort_newer_attempt(rows, id, cx);
+    }
+}
+
+/// Records when a replica was reported, and what it printed. Logs count as the job's storage.
+fn record_details(rows: &mut Rows, id: ReplicaId, logs: Option<Box<Logs>>, now: Timestamp) {
+    let (unit, job) = rows.unit_in_job(id.unit);
+    let Some(replica) = unit.replica(id.number) else { return };
+    let keeps_logs = job.policy.log_bytes_max > 0 && job.deleted_at.is_none();
+    let is_success = matches!(replica.state, ReplicaState::Success { .. });
+    let logs = logs.filter(|_| keeps_logs);
+    let logs = logs.and_then(|it| Logs::new(&it.stderr, if is_success { "" } else { &it.stdout }));
+    let logs = logs.filter(|logs| !unit.has_logs(replica, logs));
+    let bytes = logs.as_ref().map_or(0, |logs| logs.size_bytes() as u64);
+    if let Some(replica) = unit.replica_mut(id.number) {
+        (replica.reported_at, replica.logs) = (Some(now.max(replica.leased_at)), logs);
+    }
+    if bytes > 0 {
+        let job = rows.job_mut(id.unit.job);
+        job.stored_bytes = job.stored_bytes.saturating_add(bytes);
     }
 }
 

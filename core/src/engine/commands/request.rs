@@ -280,6 +280,8 @@ fn new_replica(number: u16, host: &Host, cx: &Context<'_>) -> Replica {
         chain: number,
         lineage: Vec::new(),
         leased_at: cx.now,
+        reported_at: None,
+        logs: None,
         resumed_from: None,
         checkpoint: None,
         sealed: None,

@@ -65,7 +65,7 @@ impl Sweep {
             match self.action {
                 Action::Cancel => cancel(rows, unit, cx),
                 Action::Retry(raised) => retry::restart_unit(rows, unit, raised, cx),
-                Action::ClearOutputs => rows.unit_mut(unit).forget_inline_outputs(),
+                Action::ClearOutputs => rows.unit_mut(unit).forget_content(),
             }
         }
         let job = rows.job_mut(self.job);
@@ -111,7 +111,7 @@ impl Action {
                 | UnitState::Done { .. },
             ) => true,
             (Self::Cancel | Self::Retry(_), _) => false,
-            (Self::ClearOutputs, _) => unit.has_inline_outputs(),
+            (Self::ClearOutputs, _) => unit.has_content(),
         }
     }
 }

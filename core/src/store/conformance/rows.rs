@@ -38,6 +38,7 @@ use crate::store::Write;
 use crate::trust::Confidence;
 use crate::trust::job_stats::HostJobStats;
 use crate::trust::statement::{Class, Equivocation, Path, Proof, SignedStatement, Statement};
+use crate::unit::logs::Logs;
 use crate::unit::replica::{CheckpointRef, Failure, Output, Replica, ReplicaState, Usage, Verdict};
 use crate::unit::{AuditAssignment, FailReason, UnitState, WorkUnit};
 
@@ -175,6 +176,8 @@ pub fn replica(number: u16) -> Replica {
         chain: number,
         lineage: Vec::new(),
         leased_at: Timestamp(1_700_000_000_100),
+        reported_at: (number > 1).then_some(Timestamp(1_700_000_090_000)),
+        logs: Logs::new("warning\0", "last line").filter(|_| number == 2),
         resumed_from: None,
         checkpoint: None,
         sealed: (number == 3).then(|| Box::new(digest(33))),

@@ -8,6 +8,7 @@ use crate::base::limits::MESSAGE_BYTES_MAX;
 use crate::base::time::Span;
 use crate::host::availability::AvailabilityForecast;
 use crate::job::private::InputKey;
+use crate::unit::logs::Logs;
 use crate::unit::replica::Output;
 use crate::worker::self_assign::Salt;
 
@@ -149,13 +150,15 @@ pub struct Report {
     pub manifest: Option<Digest>,
     /// The salt of the commitment to a self-assigned unit's result.
     pub salt: Option<Box<Salt>>,
+    /// What the program printed.
+    pub logs: Option<Box<Logs>>,
 }
 
 impl Report {
-    /// Creates a report without a manifest digest or salt.
+    /// Creates a report without a manifest digest, salt or logs.
     #[must_use]
     pub fn new(replica: ReplicaId, outcome: Outcome) -> Self {
-        Self { replica, outcome, manifest: None, salt: None }
+        Self { replica, outcome, manifest: None, salt: None, logs: None }
     }
 
     /// Creates a report that this machine could not compute the replica.
@@ -193,7 +196,7 @@ impl Report {
             Outcome::AppError { message, .. } | Outcome::HostError { message } => message.len(),
             Outcome::Aborted | Outcome::Returned | Outcome::Replayed { .. } => 0,
         };
-        REPORT_OVERHEAD_BYTES + content
+        REPORT_OVERHEAD_BYTES + content + self.logs.as_ref().map_or(0, |it| it.size_bytes() + 16)
     }
 }
 

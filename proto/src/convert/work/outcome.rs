@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use manyhands_core::api::command::{Outcome, ReplicaReport};
 use manyhands_core::base::limits::{MESSAGE_BYTES_MAX, OUTPUTS_MAX};
+use manyhands_core::internal::Logs;
 use manyhands_core::unit::replica::Usage;
 
 use crate::convert::error::WireError;
@@ -40,7 +41,14 @@ impl From<ReplicaReport> for v1::Report {
             manifest: Bytes::new(),
             statement: Bytes::new(),
             salt: report.salt.map_or_else(Bytes::new, |salt| Bytes::copy_from_slice(&*salt)),
+            logs: report.logs.map(|logs| (*logs).into()),
         }
+    }
+}
+
+impl From<Logs> for v1::Logs {
+    fn from(Logs { stderr, stdout }: Logs) -> Self {
+        Self { stderr, stdout }
     }
 }
 
@@ -76,6 +84,8 @@ impl TryFrom<v1::Report> for ReplicaReport {
             },
         };
         let salt = if_set(&wire.salt, |bytes| array("salt", bytes).map(Box::new))?;
-        Ok(Self { salt, ..Self::unsigned(nested("replica", wire.replica)?, outcome) })
+        // Long logs are cut, since refusing them would lose the result.
+        let logs = wire.logs.and_then(|logs| Logs::new(&logs.stderr, &logs.stdout));
+        Ok(Self { salt, logs, ..Self::unsigned(nested("replica", wire.replica)?, outcome) })
     }
 }

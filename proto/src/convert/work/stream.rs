@@ -170,10 +170,10 @@ impl TryFrom<v1::Lease> for Grant {
 impl From<Report> for v1::Report {
     /// A report with a result also gets the statement that the batch's signature covers.
     fn from(report: Report) -> Self {
-        let Report { replica, outcome, manifest, salt } = report;
+        let Report { replica, outcome, manifest, salt, logs } = report;
         let result = manifest.zip(outcome.class());
         let mut wire =
-            Self::from(ReplicaReport { salt, ..ReplicaReport::unsigned(replica, outcome) });
+            Self::from(ReplicaReport { salt, logs, ..ReplicaReport::unsigned(replica, outcome) });
         if let Some((manifest, class)) = result {
             wire.manifest = digest_bytes(&manifest);
             wire.statement = digest_bytes(&Statement { manifest, replica, class }.digest());
@@ -187,8 +187,8 @@ impl TryFrom<v1::Report> for Report {
 
     fn try_from(wire: v1::Report) -> Result<Self, WireError> {
         let manifest = if_set(&wire.manifest, |bytes| digest("manifest", bytes))?;
-        let ReplicaReport { replica, outcome, salt, .. } = wire.try_into()?;
-        Ok(Self { manifest, salt, ..Self::new(replica, outcome) })
+        let ReplicaReport { replica, outcome, salt, logs, .. } = wire.try_into()?;
+        Ok(Self { manifest, salt, logs, ..Self::new(replica, outcome) })
     }
 }
 
@@ -196,6 +196,7 @@ impl TryFrom<v1::Report> for Report {
 mod tests {
     use manyhands_core::api::command::Outcome;
     use manyhands_core::base::digest::Digest;
+    use manyhands_core::internal::Logs;
     use manyhands_core::unit::replica::{Output, Usage};
     use prost::Message as _;
 
@@ -221,6 +222,7 @@ mod tests {
         let report = Report {
             manifest: Some(Digest([1; 32])),
             salt: Some(Box::new([3; 32])),
+            logs: Logs::new(&"e".repeat(5_000), &"o".repeat(5_000)),
             ..Report::new(replica, Outcome::Success { outputs, usage })
         };
         let wire = v1::Report::from(report.clone());

@@ -75,6 +75,8 @@ fn replica(number: u16, text: &str, verdict: Verdict) -> Replica {
         lineage: Vec::new(), // resumes no other host's checkpoint
         failure: None,
         leased_at: Timestamp(0),
+        reported_at: None,
+        logs: None,
         resumed_from: None,
         checkpoint: None,
         sealed: None,

@@ -89,8 +89,8 @@ fn execute(
         Err((mut store, termination)) => {
             let host = &mut store.data_mut().host;
             *diagnostics = host.take_diagnostics();
-            let (outcome, log) = (termination.into_outcome(host), host.log.text());
-            RunReport { outcome, usage: Usage::default(), state_hash: None, log, left: Vec::new() }
+            let outcome = termination.into_outcome(host);
+            host.report(outcome, Usage::default())
         }
     };
     // Round to the nearest millisecond; truncation would understate the total of many short runs.
@@ -155,8 +155,7 @@ impl Runner<'_> {
         };
         let host = &mut self.guest.store.data_mut().host;
         *diagnostics = host.take_diagnostics();
-        let (log, discarded_files) = (host.log.text(), std::mem::take(&mut host.discarded_files));
-        RunReport { outcome, usage, state_hash, log, left: discarded_files }
+        RunReport { state_hash, ..host.report(outcome, usage) }
     }
 
     fn run_command(&mut self) -> Result<Exit, Termination> {

@@ -234,7 +234,7 @@ impl Coordinator {
         let Some(host) = self.session(index).host else { return Ok(()) };
         let mut reports = Vec::new();
         let mut refused = Vec::new();
-        for protocol::Report { replica, outcome, manifest, salt } in received {
+        for protocol::Report { replica, outcome, manifest, salt, logs } in received {
             // Refuse results for a job whose number was reused after a restore. The real
             // coordinator detects them from the signed statement.
             if self.was_restored
@@ -247,7 +247,7 @@ impl Coordinator {
             if matches!(outcome, Outcome::Returned | Outcome::Aborted) {
                 self.returned_leases.insert((index, replica));
             }
-            reports.push(ReplicaReport { salt, ..ReplicaReport::unsigned(replica, outcome) });
+            reports.push(ReplicaReport { salt, logs, ..ReplicaReport::unsigned(replica, outcome) });
         }
         if reports.is_empty() {
             self.send(host, Inbound::Acknowledged { batch, refused });

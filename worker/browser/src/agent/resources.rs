@@ -6,6 +6,7 @@ use std::rc::Rc;
 use bytes::Bytes;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::Logs;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_core::worker::protocol::Resources;
 
@@ -21,7 +22,7 @@ impl Resources for Browser {
     type Blob = Blob;
     type RawCheckpoint = Checkpoint;
     /// The result and the run's wall-clock time.
-    type RawOutputs = (Finished, Span);
+    type RawOutputs = (Finished, Span, Option<Box<Logs>>);
 
     fn manifest(job: &Rc<Job>) -> &Manifest {
         &job.manifest

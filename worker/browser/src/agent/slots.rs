@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use manyhands_core::base::id::ReplicaId;
 use manyhands_core::base::time::{Span, Timestamp};
-use manyhands_core::internal::RunDuration;
+use manyhands_core::internal::{Logs, RunDuration};
 use manyhands_core::job::requirement::Kind;
 use manyhands_core::worker::protocol::{Event, Failure, FailureKind, Protocol, Run, RunEvent};
 use manyhands_sandbox::HostErrorKind;
@@ -120,8 +120,9 @@ impl Slots {
             "finished" => {
                 self.finished += 1;
                 protocol.handle(Event::Run(replica, RunDuration(elapsed)), now);
+                let logs = message.text.split_once('\0').and_then(|it| Logs::new(it.0, it.1));
                 Finished::decode(message.body)
-                    .map_or_else(invalid, |result| RunEvent::Finished((result, elapsed)))
+                    .map_or_else(invalid, |result| RunEvent::Finished((result, elapsed, logs)))
             }
             _ => RunEvent::Failed(to_failure(message.text)),
         };

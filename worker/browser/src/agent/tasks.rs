@@ -115,10 +115,10 @@ async fn run(io: &Io, task: Task<Browser>, inline_bytes_max: usize) -> TaskResul
             let checkpoint = CheckpointRef { digest, step: raw.step, bytes, state_hash };
             TaskOutput::Checkpoint(checkpoint, blob)
         }
-        Task::StoreOutputs(replica, job, (run, elapsed)) => {
+        Task::StoreOutputs(replica, job, (run, elapsed, logs)) => {
             let (outcome, blobs) =
                 report::build_outcome(io, &job.manifest, run, elapsed, inline_bytes_max).await;
-            TaskOutput::Report(Report::new(replica, outcome), blobs)
+            TaskOutput::Report(Report { logs, ..Report::new(replica, outcome) }, blobs)
         }
         Task::UploadOutputs(_, outputs) => {
             for blob in &outputs {

@@ -128,3 +128,9 @@ pub fn failure(error: &AppError) -> (Digest, String) {
     let text = if error.message.is_empty() { kind.to_string() } else { error.message.clone() };
     (Digest(kind.digest()), text)
 }
+
+/// A unit's log without the line that Java prints about a variable that the worker sets.
+pub(crate) fn without_noise(log: &str) -> String {
+    let is_noise = |line: &str| line.starts_with("Picked up JAVA_TOOL_OPTIONS");
+    log.split_inclusive('\n').filter(|line| !is_noise(line)).collect()
+}

@@ -15,7 +15,7 @@ use std::os::unix::net::UnixStream;
 use std::process::ExitCode;
 
 use self::supervisor::{Supervisor, send};
-use super::messages::{End, Ended, INIT_VARIABLE, Launch, Reply, Usage};
+use super::messages::{End, Ended, INIT_VARIABLE, Launch, Reply};
 
 /// Runs the init, if this process is meant to be one.
 pub(crate) fn run_init() -> Option<ExitCode> {
@@ -40,7 +40,7 @@ fn serve() -> io::Result<()> {
             _ => End::Broken(error.to_string()),
         };
         processes::kill_all();
-        Ended { end, usage: Usage::default(), log: String::new(), left: Vec::new() }
+        Ended::bare(end)
     });
     send(&socket, &Reply::Ended(ended));
     Ok(())

@@ -65,8 +65,18 @@ pub(super) struct Ended {
     pub(super) usage: Usage,
     /// The end of standard error.
     pub(super) log: String,
+    /// The end of standard output, unless that went to `log`.
+    pub(super) stdout_tail: String,
     /// The first files that matched no output pattern.
     pub(super) left: Vec<String>,
+}
+
+impl Ended {
+    /// The message of a unit about which nothing else is known.
+    pub(super) fn bare(end: End) -> Self {
+        let (usage, log, stdout_tail, left) = Default::default();
+        Self { end, usage, log, stdout_tail, left }
+    }
 }
 
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -33,7 +33,7 @@ use super::{layout, scratch, self_test};
 use crate::cache::blocking;
 use crate::slots::cgroup::UnitCgroup;
 use crate::slots::command::{InputFile, Priority};
-use crate::slots::native::spec::{Control, NativeSpec, RunnerOptions, Unavailable};
+use crate::slots::native::spec::{Control, NativeSpec, RunnerOptions, Unavailable, without_noise};
 use crate::slots::run::SlotEvent;
 
 /// How long an init may take to end its processes, before it is killed with them.
@@ -162,16 +162,14 @@ impl Runner {
         let ended = unit.supervise(&mut channel, self.options.priority, on_event).await;
         drop(channel.get_mut().shutdown().await);
         let exit = wait_for_exit(child).await;
-        let bare =
-            |end| Ended { end, usage: Default::default(), log: String::new(), left: Vec::new() };
         match (ended, exit) {
-            _ if *unit.control.borrow() == Control::Kill => Ok(bare(End::Interrupted)),
+            _ if *unit.control.borrow() == Control::Kill => Ok(Ended::bare(End::Interrupted)),
             (ended, _) if cgroup.as_ref().is_some_and(UnitCgroup::has_exceeded_memory) => {
                 let end = End::Exceeded(Resource::Memory);
-                Ok(Ended { end, ..ended.unwrap_or_else(|| bare(End::Interrupted)) })
+                Ok(Ended { end, ..ended.unwrap_or_else(|| Ended::bare(End::Interrupted)) })
             }
             (Some(ended), _) => Ok(ended),
-            (None, None) => Ok(bare(End::Interrupted)),
+            (None, None) => Ok(Ended::bare(End::Interrupted)),
             // The image may have been deleted, so this kind makes the worker load the job again.
             (None, Some(message)) => Err(HostError::new(HostErrorKind::Module, message)),
         }
@@ -282,13 +280,12 @@ fn host_error(kind: HostErrorKind, action: &str, error: &io::Error) -> HostError
 
 /// Builds the report, and moves the large outputs to the slot's `folder`.
 fn report(
-    Ended { end, usage, log, left }: Ended,
+    Ended { end, usage, log, stdout_tail, left }: Ended,
     limits: &Limits,
     folder: &Path,
 ) -> Option<RunReport> {
     let failure = |kind, mut message: String| {
-        let lines = log.lines().filter(|line| !line.starts_with("Picked up JAVA_TOOL_OPTIONS"));
-        let text = lines.collect::<Vec<_>>().join("\n");
+        let text = without_noise(&log);
         let tail =
             text[text.ceil_char_boundary(text.len().saturating_sub(LOG_TAIL_BYTES))..].trim();
         if !tail.is_empty() && !message.is_empty() {
@@ -331,7 +328,8 @@ fn report(
         had_enough_memory: true,
         ..Usage::default()
     };
-    Some(RunReport { outcome, usage, state_hash: None, log, left })
+    let stdout_tail = if matches!(outcome, Outcome::AppError(_)) { stdout_tail } else { "".into() };
+    Some(RunReport { outcome, usage, state_hash: None, log, stdout_tail, left })
 }
 
 /// Explains the messages with which bash fails to run a script.

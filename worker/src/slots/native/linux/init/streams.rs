@@ -1,4 +1,4 @@
-//! Copies the unit's standard output to a file, and keeps the end of its standard error. Both are
+//! Copies the unit's standard output to a file, and keeps the end of both streams. Both are
 //! pipes, so that a script may open `/dev/stdout` without truncating anything.
 
 use std::collections::VecDeque;
@@ -26,6 +26,7 @@ pub(super) struct Streams {
     pub(super) stdout_bytes: u64,
     /// Whether a shell has reported a missing command.
     pub(super) lacks_command: bool,
+    stdout_tail: VecDeque<u8>,
     log: VecDeque<u8>,
     log_bytes_max: usize,
     buffer: Vec<u8>,
@@ -42,6 +43,7 @@ impl Streams {
             stdout: file.transpose()?,
             stdout_bytes: 0,
             lacks_command: false,
+            stdout_tail: VecDeque::new(),
             log: VecDeque::new(),
             log_bytes_max: launch.limits.log_bytes as usize,
             buffer: vec![0; CHUNK_BYTES],
@@ -71,20 +73,28 @@ impl Streams {
                 !is_stdout && memchr::memmem::find(chunk, MISSING_COMMAND).is_some();
             if let Some(file) = self.stdout.as_mut().filter(|_| is_stdout) {
                 self.stdout_bytes += chunk.len() as u64;
+                append(&mut self.stdout_tail, chunk, CHUNK_BYTES);
                 // Beyond the limit on a file's size, the unit fails for its scratch space.
                 file.write_all(chunk).or_else(|error| match error.kind() {
                     io::ErrorKind::FileTooLarge => Ok(()),
                     _ => Err(error),
                 })?;
             } else {
-                self.log.extend(chunk);
-                self.log.drain(..self.log.len().saturating_sub(self.log_bytes_max));
+                append(&mut self.log, chunk, self.log_bytes_max);
             }
         }
         Ok(has_data)
     }
 
-    pub(super) fn into_log(mut self) -> String {
-        String::from_utf8_lossy(self.log.make_contiguous()).into_owned()
+    /// The end of standard output, and the log.
+    pub(super) fn into_tails(self) -> [String; 2] {
+        let text =
+            |mut it: VecDeque<u8>| String::from_utf8_lossy(it.make_contiguous()).into_owned();
+        [self.stdout_tail, self.log].map(text)
     }
+}
+
+fn append(tail: &mut VecDeque<u8>, chunk: &[u8], bytes_max: usize) {
+    tail.extend(chunk);
+    tail.drain(..tail.len().saturating_sub(bytes_max));
 }

@@ -107,7 +107,8 @@ impl<'a> Supervisor<'a> {
             end => end,
         };
         let usage = this.meter.finish(launch.limits.memory_bytes);
-        Ok(Ended { end, usage, log: this.streams.into_log(), left: collector.left })
+        let [stdout_tail, log] = this.streams.into_tails();
+        Ok(Ended { end, usage, log, stdout_tail, left: collector.left })
     }
 
     fn supervise(&mut self, command: Pid, collector: &mut Collector<'_>) -> io::Result<End> {
