@@ -5,8 +5,10 @@
 pub mod access;
 mod constants;
 mod engine;
+pub mod inspect;
 mod membership;
 mod native;
+pub mod notices;
 mod replicates;
 mod results;
 mod retention;

@@ -17,6 +17,7 @@ mod native;
 mod peer;
 mod scientist;
 mod slot_note;
+pub(crate) mod units;
 mod work;
 
 #[cfg(test)]

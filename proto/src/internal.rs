@@ -11,6 +11,7 @@ use crate::slot::v1::Run;
 use crate::v1::Scientist;
 
 pub use crate::convert::slot_note as decode_slot_reply;
+pub use crate::convert::units::{job_summary, unit_attempts, unit_record};
 pub use crate::slot::v1::Furniture as WireGuestEnvironment;
 pub use crate::slot::v1::Note as SlotReplyFrame;
 pub use crate::slot::v1::Order as SlotRequestFrame;

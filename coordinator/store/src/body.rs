@@ -25,5 +25,5 @@ pub(super) use job::{
     manifest_column,
 };
 pub(super) use statement::{EvidenceBody, evidence};
-pub(super) use unit::{UnitBody, started_count, unit, unit_state_column};
+pub(super) use unit::{UnitBody, started_count, unit, unit_state_column, unit_status};
 pub(super) use workflow::{LinksBody, UpdateBody, links, update};

@@ -3,6 +3,7 @@
 //! It has queries for the website, and the usual terms for released names that cannot be changed.
 
 mod confidential;
+mod units;
 mod uptime;
 
 use manyhands_core::base::id::{HostId, UnitId, VolunteerId};

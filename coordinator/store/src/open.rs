@@ -15,7 +15,7 @@ use super::{backfill, checkpoint, ledger, recount};
 const APPLICATION_ID: i32 = 0x4d48_4e44;
 
 /// The current format: the number of steps in [`migrations`].
-const FORMAT: usize = 19;
+const FORMAT: usize = 20;
 
 /// The first format that zeroes freed pages.
 const CLEAN_SINCE: usize = 11;
@@ -227,6 +227,7 @@ fn migrations() -> Migrations<'static> {
         M::up(include_str!("../migrations/0017_reuse.sql")),
         M::up(include_str!("../migrations/0018_accounts.sql")),
         M::up(include_str!("../migrations/0019_access.sql")),
+        M::up(include_str!("../migrations/0020_failed.sql")),
     ];
     Migrations::new(steps.to_vec())
 }

@@ -108,7 +108,7 @@ mod tests {
             Write::PutUnit(WorkUnit { state, ..rows::unit(job.id.unit(index)) })
         });
         store.apply(units.chain([Write::PutJob(Box::new(job.clone()))]).collect()).unwrap();
-        let later_formats = "drop table result; drop table volunteer;
+        let later_formats = "drop table result; drop table volunteer; drop index unit_failed;
             drop table blob_reader; drop table recipient; drop table uptime;
             create table volunteer (id integer primary key, name text, joined_at integer)";
         store.connection.execute_batch(later_formats).unwrap();

@@ -77,6 +77,12 @@ pub const ENGINE: [Table; 16] = [
 /// The tables of `site.db`.
 #[must_use]
 pub fn site() -> Vec<Table> {
+    let columns = "job, destination, submitted_at, knows_failures, blocked_at, stall_sent_at, \
+                   tries, retry_at, error";
+    site_without_subscriptions().into_iter().chain([table("subscription", 2, columns)]).collect()
+}
+
+pub(crate) fn site_without_subscriptions() -> Vec<Table> {
     let added = [table("deletion", 2, "kind, id, at"), table("deletion_backfill", 1, "at")];
     site_without_deletions().into_iter().chain(added).collect()
 }

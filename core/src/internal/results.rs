@@ -8,7 +8,7 @@ use crate::host::Host;
 use crate::job::manifest::dependency::Wanted;
 use crate::query::Survey;
 use crate::query::reuse::Indexer;
-use crate::unit::replica::{Replica, Verdict};
+use crate::unit::replica::{Output, Replica, Verdict};
 use crate::unit::{Restoration, WorkUnit};
 use crate::uploads::Charge;
 
@@ -75,5 +75,15 @@ impl Charge {
     pub fn without(mut self, bytes: u64) -> Self {
         self.bytes = self.bytes.saturating_sub(bytes);
         self
+    }
+}
+
+impl Output {
+    /// The content of an inline output, if it is intact and printable text.
+    #[must_use]
+    pub fn text(&self) -> Option<&str> {
+        self.check().ok()?;
+        let text = str::from_utf8(self.inline.as_deref()?).ok()?;
+        text.chars().all(|c| c.is_whitespace() || !c.is_control()).then(|| text.trim_end())
     }
 }

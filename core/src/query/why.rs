@@ -164,7 +164,7 @@ fn explain_unit(
     }
     let unit = store.unit(id)?;
     if let Some(origin) = unit.as_ref().and_then(|unit| unit.reused_from) {
-        return Ok(Ok(format!("unit {id} needs no host: it reuses the result of unit {origin}")));
+        return Ok(Ok(format!("unit {id} is done: it reuses the result of unit {origin}")));
     }
     if job.workflow.deferral.is_some() && job.counts.failed == 0 {
         return Ok(Ok(explain_job(&job)));
@@ -226,13 +226,10 @@ fn explain_started(
     Ok(match &unit.state {
         UnitState::Blocked | UnitState::Released => explain_unstarted(store, roster, job, id)?,
         UnitState::Open => explain_open(store, roster, job, unit, now)?,
-        UnitState::Validated { canonical } | UnitState::Done { canonical } => {
-            let canonical = unit.replica_id(*canonical);
-            let reason = match job.policy.confidence {
-                None => "was confirmed by a quorum",
-                Some(_) => "was accepted from a trusted host",
-            };
-            format!("unit {id} needs no host: replica {canonical} {reason}")
+        UnitState::Validated { .. } | UnitState::Done { .. } => {
+            let hosts: Vec<HostId> = unit.valid_votes().map(|replica| replica.host).collect();
+            let verb = if hosts.len() > 1 { "got the same result" } else { "computed its result" };
+            format!("unit {id} is done: {} {verb}", listed("host", &hosts))
         }
         UnitState::Failed { reason } => format!("unit {id} has failed: {reason}"),
         UnitState::Cancelled => format!("unit {id} was cancelled with its job"),

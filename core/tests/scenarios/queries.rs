@@ -120,7 +120,7 @@ fn why_explains_each_state_of_a_unit() {
     let last = grid.lease_one(third).replica;
     grid.succeed(host, replica, "42");
     grid.succeed(third, last, "42");
-    let expected = "unit 1/0 needs no host: replica 1/0.0 was confirmed by a quorum";
+    let expected = "unit 1/0 is done: hosts 1 and 3 got the same result";
     assert_why(&grid, Subject::Unit(unit), expected);
     grid.assimilate();
     grid.take_aborts();

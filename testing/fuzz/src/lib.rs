@@ -14,7 +14,7 @@ use manyhands_core::api::command::{Renewal, ReplicaReport};
 use manyhands_core::api::reply::LeaseGrant;
 use manyhands_core::base::id::{HostId, JobId, ReplicaId, UnitId};
 use manyhands_core::base::{quantity, text as saved};
-use manyhands_core::internal::SetQuota;
+use manyhands_core::internal::{SetQuota, inspect};
 use manyhands_core::job::Counts;
 use manyhands_core::job::manifest::{AppVersion, Draft};
 use manyhands_core::job::requirement::Capabilities;
@@ -198,6 +198,10 @@ pub fn texts(bytes: &[u8]) {
     check_text_round_trip::<UnitId>(text);
     check_text_round_trip::<ReplicaId>(text);
     drop(Token::from_str(text));
+    drop(inspect::Condition::from_str(text));
+    assert!(inspect::last_line(text).is_none_or(|line| text.contains(line)));
+    assert!(inspect::numbers("out.csv", text).iter().all(|(_, value)| value.is_finite()));
+    assert!(!inspect::printable(text).contains('\x1b'));
     if let Ok(template) = boinc_template::Template::parse(text, "workunit") {
         assert!(template.files().iter().all(|it| it.len() == template.file_refs.len()));
     }

@@ -3,6 +3,7 @@
 use manyhands_core::base::id::HostId;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::internal::CheckKind;
+use manyhands_core::internal::inspect::UnitStatus;
 use manyhands_core::job::Counts;
 use manyhands_core::store::StoreError;
 use manyhands_core::unit::{AuditAssignment, FailReason, UnitState, WorkUnit};
@@ -75,7 +76,7 @@ struct NoAgreement {
     answers: u32, // the number of different results
 }
 
-/// The value of the `state` column. Partial indexes depend on the values 1 and 6.
+/// The value of the `state` column. Partial indexes depend on the values 1, 3 and 6.
 pub(crate) fn unit_state_column(state: &UnitState) -> i64 {
     match state {
         UnitState::Open => 0,
@@ -98,6 +99,18 @@ pub(crate) fn started_count(counts: &mut Counts, state: i64) -> Option<&mut u32>
         3 => Some(&mut counts.failed),
         4 => Some(&mut counts.cancelled),
         7 => Some(&mut counts.skipped),
+        _ => None,
+    }
+}
+
+/// The status of a unit with this state column, unless the unit is still waiting.
+pub(crate) fn unit_status(state: i64) -> Option<UnitStatus> {
+    match state {
+        0 => Some(UnitStatus::InProgress),
+        1 | 2 => Some(UnitStatus::Done),
+        3 => Some(UnitStatus::Failed),
+        4 => Some(UnitStatus::Cancelled),
+        7 => Some(UnitStatus::Skipped),
         _ => None,
     }
 }

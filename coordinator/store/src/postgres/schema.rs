@@ -7,7 +7,7 @@ use crate::sql::{Queries as _, Result, Sql};
 use crate::transfer::{self, Table};
 
 /// Append only: a database's format is the number of migrations that it has run.
-pub(crate) const MIGRATIONS: [fn(&Postgres) -> Result<()>; 7] = [
+pub(crate) const MIGRATIONS: [fn(&Postgres) -> Result<()>; 8] = [
     |database| database.execute_batch(include_str!("../../migrations/postgres/0001_start.sql")),
     recount::repair_jobs,
     |database| database.execute_batch(include_str!("../../migrations/postgres/0003_keys.sql")),
@@ -15,6 +15,7 @@ pub(crate) const MIGRATIONS: [fn(&Postgres) -> Result<()>; 7] = [
     |database| database.execute_batch(include_str!("../../migrations/postgres/0005_accounts.sql")),
     |database| database.execute_batch(include_str!("../../migrations/postgres/0006_deletions.sql")),
     |database| database.execute_batch(include_str!("../../migrations/postgres/0007_access.sql")),
+    |db| db.execute_batch(include_str!("../../migrations/postgres/0008_inspection.sql")),
 ];
 
 /// Takes the advisory lock that serialises concurrent migrations. Its key is "MHND" in ASCII.
@@ -78,7 +79,8 @@ impl Postgres {
         Ok(match self.format()? {
             ..5 => transfer::SITE.to_vec(),
             5 => transfer::site_without_deletions(),
-            6.. => transfer::site(),
+            6 | 7 => transfer::site_without_subscriptions(),
+            8.. => transfer::site(),
         })
     }
 

@@ -75,9 +75,10 @@ rules! {
     OWN_JOB: "use a job in another job or workflow, describe it and publish it", SUBMITTER, [
         "Jobs/DefineWorkflow", "Site/Describe",
     ];
-    FETCH_RESULTS: "fetch a job's results", SUBMITTER | OWNER, [
-        "Jobs/Outputs", "Jobs/ConfirmFetch",
+    FETCH_RESULTS: "fetch a job's results, and its units' records and logs", SUBMITTER | OWNER, [
+        "Jobs/Outputs", "Jobs/ConfirmFetch", "Units/List", "Units/Get", "Units/Summarise",
     ];
+    NOTIFY: "have notices about a job sent", SUBMITTER, ["Notifications/Change"];
     VIEW_RESULTS: "see a job's parameters and results on the site", SUBMITTER | OWNER | PUBLIC, [
         "GET /jobs/{job}/results.csv", "GET /jobs/{job}/results.zip",
         "GET /jobs/{job}/units/{unit}", "GET /jobs/{job}/units/{unit}/{output}",
