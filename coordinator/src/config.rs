@@ -2,6 +2,7 @@
 
 pub(crate) mod bucket_url;
 mod network;
+mod notices;
 mod quantity;
 mod raw;
 
@@ -23,6 +24,8 @@ use manyhands_store::postgres::DatabaseUrl;
 pub use network::{Network, NetworkError};
 
 pub(crate) use self::bucket_url::BucketUrl;
+pub(crate) use self::notices::Destination;
+pub use self::notices::NoticePolicy;
 use self::raw::RawConfig;
 
 /// A coordinator's settings. `deploy/coordinator.toml` documents every key.
@@ -74,6 +77,8 @@ pub struct Config {
     pub uploads: UploadPolicy,
     /// Peer-to-peer distribution of large blobs.
     pub peers: Sharing,
+    /// Where the notices about jobs may be sent.
+    pub notices: NoticePolicy,
     /// Resource limits.
     pub limits: Limits,
 }
@@ -287,6 +292,8 @@ impl Config {
             ),
             (limits.inline_bytes_max > 64 << 10, "limits.inline", "must be at most 64 KiB"),
             (!(1..=10_000).contains(&limits.batch_max), "limits.batch", "must be from 1 to 10000"),
+            (self.notices.lacks_mail_server(), "notices.email", "needs `smtp` and `from`"),
+            (self.notices.stall < second, "notices.stall", too_short),
             (daily.per_address == 0, "uploads.per_address", zero),
             (daily.total == 0, "uploads.total", zero),
             (limits.hosts_max == 0, "limits.hosts", zero),
@@ -307,7 +314,6 @@ fn apply_defaults(raw: RawConfig) -> Config {
     let span = |value: Option<quantity::Span>, seconds| {
         value.map_or_else(|| Duration::from_secs(seconds), |span| span.0)
     };
-    let message = limits.message.map_or(4 << 20, |size| size.0);
     Config {
         listen: raw.listen.unwrap_or_else(|| SocketAddr::from(([0, 0, 0, 0], 7654))),
         public: raw.public,
@@ -357,17 +363,26 @@ fn apply_defaults(raw: RawConfig) -> Config {
             share: peers.share.unwrap_or(true),
             budget_percent: peers.budget_percent.unwrap_or(106),
         },
-        limits: Limits {
-            message_bytes_max: usize::try_from(message).unwrap_or(usize::MAX),
-            inline_bytes_max: limits.inline.map_or(16 << 10, |size| size.0),
-            batch_max: limits.batch.unwrap_or(1_000),
-            hosts_max: limits.hosts.unwrap_or(16_000),
-            requests_max: limits.requests.unwrap_or(1_024),
-            requests_per_s: limits.requests_per_s.unwrap_or(1_000),
-            requests_burst: limits.requests_burst.unwrap_or(4_000),
-            request_time: span(limits.request_time, 30),
-            download_bytes_per_s: limits.downloads_per_s.map_or(10 << 20, |size| size.0),
-        },
+        notices: raw.notices.into(),
+        limits: apply_limit_defaults(&limits),
+    }
+}
+
+fn apply_limit_defaults(limits: &raw::Limits) -> Limits {
+    let message = limits.message.as_ref().map_or(4 << 20, |size| size.0);
+    Limits {
+        message_bytes_max: usize::try_from(message).unwrap_or(usize::MAX),
+        inline_bytes_max: limits.inline.as_ref().map_or(16 << 10, |size| size.0),
+        batch_max: limits.batch.unwrap_or(1_000),
+        hosts_max: limits.hosts.unwrap_or(16_000),
+        requests_max: limits.requests.unwrap_or(1_024),
+        requests_per_s: limits.requests_per_s.unwrap_or(1_000),
+        requests_burst: limits.requests_burst.unwrap_or(4_000),
+        request_time: limits
+            .request_time
+            .as_ref()
+            .map_or_else(|| Duration::from_secs(30), |span| span.0),
+        download_bytes_per_s: limits.downloads_per_s.as_ref().map_or(10 << 20, |size| size.0),
     }
 }
 

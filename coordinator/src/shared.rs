@@ -8,6 +8,7 @@ mod origin;
 mod peers;
 mod repairs;
 pub(crate) mod status;
+mod summaries;
 mod upload_waits;
 mod uptime;
 
@@ -20,6 +21,7 @@ use manyhands_core::api::reply::Reply;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::JobId;
 use manyhands_core::base::time::Timestamp;
+use manyhands_core::internal::inspect::Stage;
 use manyhands_core::job::Job;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_core::job::retention::Retention;
@@ -43,6 +45,7 @@ pub(crate) use self::origin::Origin;
 pub(crate) use self::peers::{Peers, Start};
 pub(crate) use self::repairs::{BlobRequest, Repairs, job_damage};
 pub(crate) use self::status::unexpected_reply;
+pub(crate) use self::summaries::{CachedSummary, JobVersion, Summaries};
 pub(crate) use self::upload_waits::{UploadWait, UploadWaits};
 pub(crate) use self::uptime::UptimeTracker;
 use crate::auth::Callers;
@@ -78,6 +81,7 @@ pub(crate) struct Shared {
     pub(crate) secrets: Secrets,
     pub(crate) repairs: Repairs,
     pub(crate) leased_blobs: LeasedBlobs,
+    pub(crate) summaries: Summaries,
     pub(crate) callers: Arc<Callers>,
     pub(crate) peers: Peers,
     /// `None` if blobs are not shared between peers.
@@ -120,6 +124,23 @@ impl Shared {
         rows: impl FnOnce(&SqlStore) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<T, Status> {
         Ok(self.reader.read(rows).await?)
+    }
+
+    /// Reads one page of a long scan, without waiting for a flush. The caller ends with a
+    /// [`read`](Self::read).
+    pub(crate) async fn scan<T: Send + 'static>(
+        &self,
+        rows: impl FnOnce(&SqlStore) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, Status> {
+        if self.draining.is_cancelled() {
+            return Err(Status::unavailable("the coordinator is stopping: try again later"));
+        }
+        Ok(self.reader.read_unflushed(rows).await?)
+    }
+
+    /// A job with its manifest.
+    pub(crate) async fn stage(&self, job: Job) -> Result<Stage, Status> {
+        Ok(Stage { manifest: Arc::new(self.read_manifest(job.manifest).await?), job })
     }
 
     pub(crate) async fn job(&self, id: JobId) -> Result<Job, Status> {

@@ -1,5 +1,5 @@
 //! The community database: volunteers' names and teams, jobs' public descriptions, published
-//! results, papers and credit totals.
+//! results, papers, credit totals, and where the notices about jobs go.
 //!
 //! It is separate from the engine's store, because the engine never uses this data and must not
 //! wait for it.
@@ -62,6 +62,7 @@ impl Community {
                 include_str!("community/0001_start.sql"),
                 include_str!("community/0002_accounts.sql"),
                 include_str!("community/0003_deletions.sql"),
+                include_str!("community/0004_subscriptions.sql"),
             ];
             Migrations::new(steps.map(M::up).into()).to_latest(&mut db)?;
             Ok(db)

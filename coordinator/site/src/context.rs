@@ -160,8 +160,7 @@ impl Context {
 
     /// Translates a string, and replaces each `{}` with a value.
     pub(crate) fn format(&self, english: &str, values: &[&str]) -> String {
-        let values = values.iter().copied().chain(std::iter::repeat(""));
-        self.t(english).split("{}").zip(values).flat_map(<[&str; 2]>::from).collect()
+        self.language.format(english, values)
     }
 
     /// The visitor's IP address, also behind a local reverse proxy.

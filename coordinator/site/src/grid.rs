@@ -56,6 +56,11 @@ pub trait Grid: Send + Sync {
     fn jobs(&self) -> &JobsService;
     /// The `Admin` service, called in-process.
     fn admin(&self) -> &dyn Admin;
+    /// The records and summaries of jobs. Without it, a job's page has only its progress.
+    #[doc(hidden)]
+    fn inspector(&self) -> Option<&dyn Inspector> {
+        None
+    }
     /// Ends a download with an error when its user loses a permission.
     #[doc(hidden)]
     fn guard(&self, _grant: Grant, body: StatusStream<Bytes>) -> StatusStream<Bytes> {
@@ -115,6 +120,24 @@ pub trait Grid: Send + Sync {
     fn post_notices(&self, notices: &[Notice]);
     /// Sets the certificate's expiry metric, in Unix seconds. `None` means no certificate yet.
     fn set_certificate_expiry(&self, expires_at_s: Option<i64>);
+}
+
+/// Looks into jobs, as the `Units` service does. The caller has checked the visitor's permission.
+#[tonic::async_trait]
+pub trait Inspector: Send + Sync {
+    /// Streams the records that a request selects.
+    async fn units(
+        &self,
+        job: Job,
+        request: v1::ListUnitsRequest,
+    ) -> Result<StatusStream<v1::UnitList>, Status>;
+    /// One unit with its attempts.
+    async fn unit(&self, job: Job, index: u32) -> Result<v1::UnitDetails, Status>;
+    /// The current summary, which may take seconds.
+    async fn summary(&self, job: Job) -> Result<Arc<v1::JobSummary>, Status>;
+    /// A cached summary, and whether it is due for a refresh.
+    async fn recent_summary(&self, job: Job)
+    -> Result<Option<(Arc<v1::JobSummary>, bool)>, Status>;
 }
 
 /// Facts about the coordinator that do not change while it runs.

@@ -2,8 +2,23 @@
 //!
 //! It gives the usual terms to released names that cannot be changed.
 
+mod subscriptions;
+
+pub use self::subscriptions::Subscription;
+pub use crate::grid::Inspector;
 use crate::grid::UploadedJob;
+pub use crate::job_view::outputs::{SHOWN_BYTES_MAX, ShownOutput};
+pub use crate::job_view::report::{Report, StageProvenance};
 pub use crate::routes::route_names;
+use crate::sessions::SessionStore;
+
+impl SessionStore {
+    /// The site's origin, if the site is enabled.
+    #[must_use]
+    pub fn site(&self) -> Option<&str> {
+        self.address.as_deref()
+    }
+}
 
 impl UploadedJob {
     /// Warnings about likely mistakes in the job file.

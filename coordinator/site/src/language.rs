@@ -29,6 +29,12 @@ impl Language {
         self.texts.get(english).map_or(english, String::as_str)
     }
 
+    /// Translates a string, and replaces each `{}` with a value.
+    pub(crate) fn format(&self, english: &str, values: &[&str]) -> String {
+        let values = values.iter().copied().chain(std::iter::repeat(""));
+        self.t(english).split("{}").zip(values).flat_map(<[&str; 2]>::from).collect()
+    }
+
     /// The language's name in that language, or its code.
     pub(crate) fn name(&self) -> &str {
         let has_name = self.code == ENGLISH || self.texts.contains_key("English");

@@ -6,7 +6,7 @@
 //! route, and who may make the gRPC calls through which a page changes the grid.
 //!
 //! ```text
-//! server ─► guard ─► routes ─► context ─► pages ─► layout, widgets, chart, download
+//! server ─► guard ─► routes ─► context ─► pages ─► layout, widgets, chart, job_view, download
 //! ```
 //!
 //! The coordinator implements [`Grid`] and runs a [`Site`].
@@ -29,6 +29,7 @@ mod download;
 mod grid;
 mod guard;
 pub mod internal;
+mod job_view;
 mod language;
 mod layout;
 mod markdown;

@@ -37,7 +37,7 @@ const SCHEMA: &str = "
 #[derive(Clone, Debug)]
 pub struct SessionStore {
     /// The site's origin, if the site is enabled.
-    address: Option<String>,
+    pub(crate) address: Option<String>,
     pub(crate) db: AsyncSql,
 }
 

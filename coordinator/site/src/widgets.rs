@@ -80,12 +80,18 @@ pub(crate) fn tabs(cx: &Context, name: &str, choices: &[(&str, &str)]) -> Markup
 /// A table that scrolls horizontally if it is too wide, also by keyboard.
 pub(crate) fn table(cx: &Context, name: &str, titles: &[&str], rows: &Markup) -> Markup {
     html! {
-        @if rows.0.is_empty() { p.faint { (cx.t("Nothing to show.")) } } @else {
-            div.scroll tabindex="0" role="group" aria-label=(name) {
-                table {
-                    thead { tr { @for title in titles { th scope="col" { (title) } } } }
-                    tbody { (rows) }
-                }
+        @if rows.0.is_empty() { p.faint { (cx.t("Nothing to show.")) } }
+        @else { (scrolling_table(name, titles, rows)) }
+    }
+}
+
+/// Like [`table`], even if there are no rows.
+pub(crate) fn scrolling_table(name: &str, titles: &[&str], rows: &Markup) -> Markup {
+    html! {
+        div.scroll tabindex="0" role="group" aria-label=(name) {
+            table {
+                thead { tr { @for title in titles { th scope="col" { (title) } } } }
+                tbody { (rows) }
             }
         }
     }

@@ -10,6 +10,7 @@ use serde::Deserialize;
 
 use super::bucket_url::BucketUrl;
 use super::network::Network;
+use super::notices::RawNotices;
 use super::quantity::{Size, Span};
 
 /// A `postgres://` URL.
@@ -49,6 +50,7 @@ pub(super) struct RawConfig {
     pub(super) blobs: Blobs,
     pub(super) uploads: Uploads,
     pub(super) peers: Peers,
+    pub(super) notices: RawNotices,
     pub(super) limits: Limits,
 }
 

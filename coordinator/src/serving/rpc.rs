@@ -10,11 +10,13 @@ mod cluster;
 mod discovery;
 mod jobs;
 mod ledger;
+mod notifications;
 mod peers;
 mod releases;
 mod site;
 mod transfers;
 mod types;
+mod units;
 mod uploads;
 mod work;
 
@@ -26,12 +28,14 @@ use manyhands_proto::v1::cluster_server::ClusterServer;
 use manyhands_proto::v1::confidentiality_server::ConfidentialityServer;
 use manyhands_proto::v1::jobs_server::JobsServer;
 use manyhands_proto::v1::ledger_server::LedgerServer;
+use manyhands_proto::v1::notifications_server::NotificationsServer;
 use manyhands_proto::v1::peers_server::PeersServer;
 use manyhands_proto::v1::plans_server::PlansServer;
 use manyhands_proto::v1::releases_server::ReleasesServer;
 use manyhands_proto::v1::site_server::SiteServer;
 use manyhands_proto::v1::tracker_server::TrackerServer;
 use manyhands_proto::v1::transfers_server::TransfersServer;
+use manyhands_proto::v1::units_server::UnitsServer;
 use manyhands_proto::v1::whereabouts_server::WhereaboutsServer;
 use manyhands_proto::v1::work_server::WorkServer;
 use tonic::service::Routes;
@@ -40,6 +44,8 @@ pub(super) use self::admin::Admin;
 pub(super) use self::blob_access::record_upload;
 pub(super) use self::blobs::stream_blob;
 pub(super) use self::jobs::{Jobs, copy_reused_results, expand_stages, submit_upload};
+pub(super) use self::notifications::send_notices;
+pub(super) use self::units::{list_units, recent_summary, summarise, unit_details};
 pub(super) use self::work::{complete_account_changes, erase_host, serve_tab};
 use crate::cluster::FRAME_BYTES_MAX;
 use crate::shared::Shared;
@@ -57,6 +63,8 @@ pub(crate) fn routes(shared: &Arc<Shared>) -> Routes {
         .add_service(service!(JobsServer, Jobs, max))
         .add_service(service!(PlansServer, Jobs, max))
         .add_service(service!(ConfidentialityServer, Jobs, max))
+        .add_service(service!(UnitsServer, units::Units, max))
+        .add_service(service!(NotificationsServer, notifications::Notifications, max))
         .add_service(service!(BlobsServer, blobs::BlobService, max))
         .add_service(service!(TransfersServer, transfers::Transfers, max))
         .add_service(service!(LedgerServer, ledger::Ledger, max))

@@ -185,6 +185,7 @@ fn spawn_background_tasks(
     tasks.spawn(rpc::copy_reused_results(Arc::clone(shared)));
     tasks.spawn(rpc::expand_stages(Arc::clone(shared)));
     tasks.spawn(rpc::complete_account_changes(Arc::clone(shared)));
+    tasks.spawn(rpc::send_notices(Arc::clone(shared)));
     tasks.spawn(sweeper::run(Arc::clone(shared)));
     tasks.spawn(scrub::run(Arc::clone(shared)));
     tasks.spawn(repair::run(Arc::clone(shared)));

@@ -20,6 +20,7 @@ use manyhands_core::unit::replica::Output;
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::invite::Invite;
 use manyhands_proto::v1;
+use manyhands_site::internal::Inspector;
 use manyhands_site::{
     Grid, GridInfo, JobsService, Notice, RemoteControl, Site, StatusStream, StoreQuery, TabSocket,
     UploadedJob, WriteResult,
@@ -27,7 +28,10 @@ use manyhands_site::{
 use tokio::runtime::Handle;
 use tonic::Status;
 
-use super::rpc::{Admin, Jobs, erase_host, record_upload, serve_tab, stream_blob, submit_upload};
+use super::rpc::{
+    Admin, Jobs, erase_host, list_units, recent_summary, record_upload, serve_tab, stream_blob,
+    submit_upload, summarise, unit_details,
+};
 use crate::auth::engine_key;
 use crate::clock;
 use crate::engine::Reader;
@@ -107,6 +111,10 @@ struct Adapter {
 impl Grid for Adapter {
     fn jobs(&self) -> &JobsService {
         &self.jobs
+    }
+
+    fn inspector(&self) -> Option<&dyn Inspector> {
+        Some(self)
     }
 
     fn admin(&self) -> &dyn v1::admin_server::Admin {
@@ -214,5 +222,31 @@ impl Grid for Adapter {
 
     fn set_certificate_expiry(&self, expires_at_s: Option<i64>) {
         self.shared.metrics.set_certificate_expiry(expires_at_s);
+    }
+}
+
+#[tonic::async_trait]
+impl Inspector for Adapter {
+    async fn units(
+        &self,
+        job: Job,
+        request: v1::ListUnitsRequest,
+    ) -> Result<StatusStream<v1::UnitList>, Status> {
+        list_units(&self.shared, job, request).await
+    }
+
+    async fn unit(&self, job: Job, index: u32) -> Result<v1::UnitDetails, Status> {
+        unit_details(&self.shared, job, index).await
+    }
+
+    async fn summary(&self, job: Job) -> Result<Arc<v1::JobSummary>, Status> {
+        summarise(&self.shared, job).await
+    }
+
+    async fn recent_summary(
+        &self,
+        job: Job,
+    ) -> Result<Option<(Arc<v1::JobSummary>, bool)>, Status> {
+        recent_summary(&self.shared, job).await
     }
 }

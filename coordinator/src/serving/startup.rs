@@ -41,8 +41,8 @@ use crate::engine::{EngineError, EngineHandle, Hub, OpenEngineError, Reader};
 use crate::maintenance::scrub;
 use crate::metrics::SharedMetrics;
 use crate::shared::{
-    LeasedBlobs, NoticeFeed, Origin, Peers, Repairs, Shared, Start, UploadBudgets, UploadWaits,
-    UptimeTracker,
+    LeasedBlobs, NoticeFeed, Origin, Peers, Repairs, Shared, Start, Summaries, UploadBudgets,
+    UploadWaits, UptimeTracker,
 };
 use crate::storage::blobs::{BlobError, Blobs, WatermarkAction};
 use crate::storage::database::Database;
@@ -143,9 +143,8 @@ async fn open(config: Config) -> Result<Coordinator, RunError> {
     let peers = Peers::new(&identity, public, record, hosts_max, start);
     let (percent, has_swarm) = (config.peers.budget_percent, config.peers.share && !config.plain);
     let origin = has_swarm.then(|| Origin::new(&identity, peers.tracker(), blobs.clone(), percent));
-    let LocalState { hub, metrics, is_paused, draining } = local;
     let shared = Arc::new(Shared {
-        callers: Callers::new(&config, key, &reader, &hub),
+        callers: Callers::new(&config, key, &reader, &local.hub),
         remote: RemoteControl::new(&sessions),
         sessions,
         uploads: UploadBudgets::new(config.uploads.daily),
@@ -160,21 +159,22 @@ async fn open(config: Config) -> Result<Coordinator, RunError> {
         database,
         cluster,
         reader,
-        hub,
-        metrics,
+        hub: local.hub,
+        metrics: local.metrics,
         blobs,
         secrets,
         repairs: Repairs::default(),
         leased_blobs: LeasedBlobs::default(),
+        summaries: Summaries::new(),
         peers,
         origin,
         community,
         notices: NoticeFeed::default(),
         reuse_started: tokio::sync::Notify::new(),
         stage_deferred: tokio::sync::Notify::new(),
-        is_paused,
+        is_paused: local.is_paused,
         started_at,
-        draining,
+        draining: local.draining,
         tasks: TaskTracker::new(),
     });
     if let Err(error) = folder.write_address(&invite.to_string()) {

@@ -235,7 +235,8 @@ async fn erasures_and_merges_of_earlier_releases_are_exported_for_60_days() {
     merge(&publish(&grid, &hosts[2], "").await, &into).await;
     publish(&grid, &hosts[0], "").await;
     erase(&mut hosts[0]).await;
-    let downgrade = "drop table deletion; drop table deletion_backfill; pragma user_version = 2";
+    let downgrade = "drop table deletion; drop table deletion_backfill; drop table subscription;
+                     pragma user_version = 2";
     let age = |days: u64| format!("update deletion set at = at - {}", days * DAY_S * 1_000);
     for (sql, deleted_users, deleted_hosts) in [
         (downgrade.to_owned(), vec![1, 3], vec![1]),

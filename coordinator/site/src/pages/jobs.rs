@@ -55,7 +55,8 @@ pub(super) async fn rows(cx: &Context, jobs: &[Job]) -> Result<Markup, Status> {
 pub(super) fn progress_bar(cx: &Context, job: &Job) -> Markup {
     let (label, skipped) = (counts_label(cx, job), job.visible_counts().skipped);
     html! {
-        progress max=(job.units_total) value=(units_done(job) + skipped) aria-label=(label) {}
+        progress.failing[job.counts.failed > 0] max=(job.units_total)
+            value=(units_done(job) + skipped) aria-label=(label) {}
         div.head.faint {
             span {
                 (label)
@@ -89,6 +90,7 @@ pub(super) fn state_label<'a>(cx: &'a Context, job: &Job) -> &'a str {
         JobState::Open | JobState::Retrying { .. } => cx.t("open"),
         JobState::Settling(_) => cx.t("being checked"),
         JobState::Cancelling { .. } | JobState::Cancelled => cx.t("cancelled"),
+        JobState::Finished if job.counts.failed > 0 => cx.t("finished with failures"),
         JobState::Finished => cx.t("finished"),
     }
 }

@@ -33,7 +33,7 @@ pub(crate) use plan::submit_upload;
 pub(crate) use reuse::copy_reused_results;
 pub(crate) use submit::UNSIGNED;
 use tonic::{Request, Response, Status};
-pub(super) use view::leases_by_job;
+pub(super) use view::{forecast, leases_by_job};
 
 use super::access::Access;
 use super::types::{RpcResult, page_size};
@@ -244,7 +244,7 @@ impl v1::jobs_server::Jobs for Jobs {
                 let open = stages.iter().find(|it| !it.is_ended()).map_or(id, |stage| stage.id);
                 match self.0.outage_message() {
                     Some(outage) => sentence = format!("{sentence}; {outage}"),
-                    None => sentence += &view::forecast(&self.0, open).await?.to_string(),
+                    None => sentence += &forecast(&self.0, open).await?.to_string(),
                 }
                 let summary = job.is_header().then(|| job.summary(&stages));
                 view::warnings(&self.0, stages.iter().chain(&summary))

@@ -113,6 +113,10 @@ fn with_objects(world: &World) -> Vec<Probe> {
         "Jobs/Cancel",
         "Jobs/Retry",
         "Confidentiality/Recipients",
+        "Units/List",
+        "Units/Get",
+        "Units/Summarise",
+        "Notifications/Change",
     ];
     probes.extend(methods.map(|name| probe(name, Target::Job, &v1::GetJobRequest { job })));
     probes

@@ -44,6 +44,11 @@ impl Access {
         cx.may_use(rules::VIEW_RESULTS, self.object())
     }
 
+    /// Whether the visitor may see the units' costs and logs. Publishing does not extend to those.
+    pub(super) fn may_inspect(&self, cx: &Context) -> bool {
+        cx.may_use(rules::FETCH_RESULTS, Object::Job(&self.job))
+    }
+
     pub(super) fn may_manage(&self, cx: &Context) -> bool {
         cx.may_use(rules::MANAGE_JOB, self.object())
     }

@@ -22,7 +22,7 @@ use tokio::runtime::Handle;
 use tonic::Status;
 
 use super::access::Access;
-use super::results::{inline_text, outputs};
+use super::results::outputs;
 use crate::widgets::number;
 use crate::{Context, PageResult, SiteState, WriteResult, clock, download};
 
@@ -52,7 +52,7 @@ pub(crate) async fn results_csv(cx: &Context) -> PageResult {
         let mut table = csv::Writer::from_writer(out);
         write_row(&mut table, &[&titles(&export.manifest)[..], &["text"]].concat())?;
         export.for_each_row(site, &mut |cells, file| {
-            let text = file.filter(|file| file.is_intact).and_then(|file| inline_text(file.output));
+            let text = file.filter(|file| file.is_intact).and_then(|file| file.output.text());
             write_row(&mut table, &[cells, &[text.unwrap_or_default()]].concat())
         })?;
         Ok(table.flush()?)

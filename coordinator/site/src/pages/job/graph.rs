@@ -138,14 +138,18 @@ fn node(cx: &Context, stage: &Job) -> Markup {
             rect.stage width=(BOX_WIDTH) height=(BOX_HEIGHT) rx="8" {}
             text.name x=(PADDING) y="20" { (name) }
             rect.track x=(PADDING) y="28" width=(bar) height="6" rx="3" {}
-            rect.bar x=(PADDING) y="28" width=(filled) height="6" rx="3" {}
+            rect.bar.failing[counts.failed > 0] x=(PADDING) y="28"
+                width=(filled) height="6" rx="3" {}
             text x=(PADDING) y="50" { (counts_label(cx, stage)) }
             text x=(PADDING) y="67" {
-                (state_label(cx, stage))
                 @if counts.failed > 0 {
-                    ", " tspan.failed { (cx.format("{} failed", &[&number(counts.failed)])) }
-                } @else if counts.skipped > 0 && stage.workflow.deferral.is_none() {
-                    ", " (cx.format("{} skipped", &[&number(counts.skipped)]))
+                    @if !stage.is_ended() { (state_label(cx, stage)) ", " }
+                    tspan.failed { (cx.format("{} failed", &[&number(counts.failed)])) }
+                } @else {
+                    (state_label(cx, stage))
+                    @if counts.skipped > 0 && stage.workflow.deferral.is_none() {
+                        ", " (cx.format("{} skipped", &[&number(counts.skipped)]))
+                    }
                 }
             }
         }

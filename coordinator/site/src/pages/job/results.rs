@@ -1,37 +1,38 @@
-//! Shows a job's results: a table of units, with previews of short texts and images.
+//! A unit's page, with its record, logs and outputs, and the download of one output.
 
 use axum::body::Body;
 use axum::response::IntoResponse as _;
+use futures_util::TryStreamExt as _;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::UnitId;
-use manyhands_core::base::size::Size;
+use manyhands_core::base::time::Timestamp;
 use manyhands_core::internal::access::rules;
-use manyhands_core::job::Job;
-use manyhands_core::job::manifest::{Axis, Manifest};
 use manyhands_core::store::Store as _;
+use manyhands_core::unit::WorkUnit;
 use manyhands_core::unit::replica::Output;
 use manyhands_core::unit::results::is_kept;
-use manyhands_core::unit::{UnitState, WorkUnit};
 use manyhands_proto::v1;
 use manyhands_proto::v1::why_request::About;
 use maud::{Markup, html};
 use tonic::Status;
 
 use super::access::Access;
+use super::inspection::inspector;
 use crate::content::image_type;
-use crate::widgets::{facts, next_page, sentence, table};
+use crate::job_view::outputs::{self, SHOWN_BYTES_MAX, ShownOutput};
+use crate::job_view::table::{size, time};
+use crate::job_view::{View, health};
+use crate::widgets::{date_time, facts, number, sentence, table};
 use crate::{Context, PageResult, download, layout};
 
-/// Units per page, and outputs per unit in the table. A unit's page shows all its outputs.
-const PAGE_SIZE: usize = 25;
-const OUTPUTS_MAX: usize = 4;
-
-/// The length of a text preview in the table, and on a unit's page.
-const TABLE_CHARS_MAX: usize = 160;
-const UNIT_CHARS_MAX: usize = 4_000;
-
 /// Larger images get only a link.
-const IMAGE_BYTES_MAX: u64 = 4 << 20;
+const IMAGE_BYTES_MAX: u64 = 16 << 20;
+
+/// The number of a unit's outputs that are shown as pictures or read from blobs.
+const SHOWN_MAX: usize = 12;
+
+/// The endings of the outputs that are read from blobs. Others are shown only if they are inline.
+const TEXTS: [&str; 6] = [".csv", ".tsv", ".txt", ".log", ".json", "stdout"];
 
 /// The retained outputs of a unit's canonical result.
 pub(super) fn outputs(unit: &WorkUnit) -> impl Iterator<Item = &Output> {
@@ -39,56 +40,110 @@ pub(super) fn outputs(unit: &WorkUnit) -> impl Iterator<Item = &Output> {
     outputs.filter(|output| is_kept(output) && !unit.discarded().contains(&output.name))
 }
 
-/// Renders one page of the units that have been started.
-pub(super) async fn list(cx: &Context, job: &Job, manifest: &Manifest) -> Result<Markup, Status> {
-    if job.workflow.deferral.is_some() && job.counts.failed == 0 {
-        return Ok(html! { p.faint { (cx.t("Nothing to show.")) } });
+/// Renders a unit's outputs in full size.
+pub(super) async fn large(cx: &Context, id: UnitId) -> Result<Markup, Status> {
+    let unit = cx.site.read_store(move |store| store.unit(id)).await?;
+    let (mut shown, mut left) = (Vec::new(), SHOWN_MAX);
+    for (index, output) in unit.iter().flat_map(outputs).enumerate() {
+        let url = format!("/jobs/{}/units/{}/{index}", id.job, id.index);
+        let is_picture = image_type(&output.name).is_some() && output.bytes <= IMAGE_BYTES_MAX;
+        let is_text = output.inline.is_none()
+            && TEXTS.iter().any(|it| output.name.to_lowercase().ends_with(it));
+        let is_shown = (is_picture || is_text) && left > 0;
+        left -= usize::from(is_shown);
+        let start = match output.inline.as_ref().filter(|_| output.check().is_ok()) {
+            Some(content) => content.clone(),
+            // A lost blob leaves the rest of the page usable.
+            None if is_shown && is_text => read_start(cx, output.digest).await.unwrap_or_default(),
+            None => Vec::new(),
+        };
+        let picture = (is_shown && is_picture).then(|| url.clone());
+        let (name, size_bytes) = (output.name.clone(), output.bytes);
+        shown.push(ShownOutput { name, size_bytes, url: Some(url), picture, start });
     }
-    let (id, from) = (job.id, cx.number("from")?.unwrap_or(0));
-    let units = cx.site.read_store(move |store| store.units(id, from, PAGE_SIZE + 1)).await?;
-    let axes = manifest.draft().axes.iter().flat_map(Axis::titles);
-    let titles: Vec<&str> =
-        [cx.t("Unit")].into_iter().chain(axes).chain([cx.t("Result")]).collect();
-    let rows = html! {
-        @for unit in units.iter().take(PAGE_SIZE) {
-            tr {
-                td { a href=(unit_url(unit.id)) { "#" (unit.id.index) } }
-                @let spec = manifest.unit(unit.id.index);
-                @for (_, value) in spec.iter().flat_map(|spec| &spec.values) { td {
-                    @if value.len() < 12 { (value) }
-                    @else { bdi { (truncate(value, TABLE_CHARS_MAX)) } }
-                } }
-                td { (outcome(cx, unit, OUTPUTS_MAX, TABLE_CHARS_MAX)) }
-            }
-        }
-    };
-    let next = units.get(PAGE_SIZE).map(|unit| unit.id.index);
-    Ok(html! { (table(cx, cx.t("Results"), &titles, &rows)) (next_page(cx, next)) })
+    Ok(outputs::large(View::page(&cx.language), &shown))
+}
+
+async fn read_start(cx: &Context, digest: Digest) -> Result<Vec<u8>, Status> {
+    let chunk = cx.site.grid.stream_blob(digest).await?.try_next().await?.unwrap_or_default();
+    Ok(chunk[..chunk.len().min(SHOWN_BYTES_MAX)].to_vec())
 }
 
 pub(crate) async fn unit(cx: &Context) -> PageResult {
-    let (job, unit) = load_unit(cx).await?;
-    let spec = cx.site.manifest(job.manifest).await?.unit(unit.id.index);
-    let values = spec.map(|spec| spec.values).unwrap_or_default();
-    let values: Vec<_> =
-        values.iter().map(|(name, value)| (name.as_str(), value.clone())).collect();
+    let access = Access::load(cx).await?;
+    let (job, view) = (&access.results, View::page(&cx.language));
+    let id = job.id.unit(cx.id("unit")?);
+    if id.index >= job.units_total {
+        return Err(cx.not_found());
+    }
+    let details = inspector(&cx.site)?.unit(job.clone(), id.index).await?;
+    let record = details.record.unwrap_or_default();
+    let mut rows: Vec<_> =
+        details.parameters.iter().map(String::as_str).zip(record.values.clone()).collect();
+    rows.push((cx.t("State"), view.state(&record.state).to_owned()));
+    let may_inspect = access.may_inspect(cx);
+    rows.extend(costs(cx, &record).into_iter().filter(|it| may_inspect && !it.1.is_empty()));
     let mut explanation = html! {};
-    if cx.may(rules::INSPECT_JOB_ON_SITE) {
-        let subject = About::Unit(v1::UnitRef { job: job.id.0, unit: unit.id.index });
+    if may_inspect && !record.error.is_empty() {
+        let error = record.error.split("; standard error:").next().unwrap_or_default();
+        explanation = html! { p role="alert" lang="en" { (error) } };
+    } else if cx.may(rules::INSPECT_JOB_ON_SITE) {
+        let subject = About::Unit(v1::UnitRef { job: job.id.0, unit: id.index });
         explanation = sentence(&cx.explain(subject).await?);
     }
-    let title = format!("{} {}", cx.t("Unit"), unit.id.index);
+    let (title, outputs) = (format!("{} {}", cx.t("Unit"), id.index), large(cx, id).await?);
     let content = html! {
         h1 { a href={ "/jobs/" (job.id) } { bdi { (job.name) } } ": " (title) }
-        (explanation) (facts(&values))
-        section.stack { (outcome(cx, &unit, usize::MAX, UNIT_CHARS_MAX)) }
+        (explanation)
+        @if let Some(logs) = record.logs.as_ref().filter(|_| may_inspect) {
+            section { h2 { (cx.t("Logs")) } (health::logs(view, logs)) }
+        }
+        (facts(&rows))
+        @if !outputs.0.is_empty() { section.stack { (outputs) } }
+        @if may_inspect && !details.attempts.is_empty() {
+            section { h2 { (cx.t("Attempts")) } (attempts(cx, &details.attempts)) }
+        }
     };
     Ok(layout::page(cx, &title, &content))
 }
 
+fn costs<'a>(cx: &'a Context, record: &v1::UnitRecord) -> [(&'a str, String); 6] {
+    [
+        (cx.t("CPU time"), time(record.cpu_ms, record.is_partial)),
+        (cx.t("Elapsed time"), time(record.wall_ms, record.is_partial)),
+        (cx.t("Memory"), size(record.memory_bytes)),
+        (cx.t("Waiting time"), time(record.wait_ms, false)),
+        (cx.t("Output size"), size(record.output_bytes)),
+        (cx.t("Attempts"), number(record.attempts)),
+    ]
+}
+
+fn attempts(cx: &Context, attempts: &[v1::Attempt]) -> Markup {
+    let titles = [cx.t("Host"), cx.t("Assigned"), cx.t("CPU time"), cx.t("Memory"), cx.t("Result")];
+    let rows = html! { @for attempt in attempts { tr {
+        td { bdi { (attempt.nickname) " (" (attempt.host) ")" } }
+        td { (date_time(Timestamp(attempt.leased_at_ms))) }
+        td.brief { (time(attempt.usage.map(|it| it.cpu_ms), false)) }
+        td.brief { (size(attempt.usage.map(|it| it.memory_peak_bytes))) }
+        td lang="en" {
+            @if attempt.message.is_empty() && attempt.logs.is_none() { (attempt.outcome) }
+            @else { details {
+                summary { (attempt.outcome) }
+                (health::text(cx.t("Error"), &attempt.message))
+                @if let Some(logs) = &attempt.logs {
+                    (health::logs(View::page(&cx.language), logs))
+                }
+            } }
+        }
+    } } };
+    table(cx, cx.t("Attempts"), &titles, &rows)
+}
+
 /// Downloads the output at an index.
 pub(crate) async fn file(cx: &Context) -> PageResult {
-    let (_job, unit) = load_unit(cx).await?;
+    let id = Access::load(cx).await?.results.id.unit(cx.id("unit")?);
+    let unit =
+        cx.site.read_store(move |store| store.unit(id)).await?.ok_or_else(|| cx.not_found())?;
     let Output { name, digest, bytes, inline } =
         outputs(&unit).nth(cx.id("output")?).ok_or_else(|| cx.not_found())?.clone();
     let body = match inline.filter(|content| Digest::of(content) == digest) {
@@ -97,66 +152,4 @@ pub(crate) async fn file(cx: &Context) -> PageResult {
     };
     let name = format!("{}-{}", unit.id.index, name.replace('/', "-"));
     Ok(([("content-length", bytes)], download::file(&name, body)).into_response())
-}
-
-async fn load_unit(cx: &Context) -> Result<(Job, WorkUnit), Status> {
-    let job = Access::load(cx).await?.results;
-    let id = job.id.unit(cx.id("unit")?);
-    Ok((job, cx.site.read_store(move |store| store.unit(id)).await?.ok_or_else(|| cx.not_found())?))
-}
-
-fn unit_url(unit: UnitId) -> String {
-    format!("/jobs/{}/units/{}", unit.job, unit.index)
-}
-
-fn outcome(cx: &Context, unit: &WorkUnit, outputs_max: usize, chars_max: usize) -> Markup {
-    html! {
-        @match &unit.state {
-            UnitState::Blocked => span.faint { (cx.t("waiting for inputs")) },
-            UnitState::Released | UnitState::Open => span.faint { (cx.t("open")) },
-            UnitState::Cancelled => span.faint { (cx.t("cancelled")) },
-            UnitState::Skipped { .. } => span.faint { (cx.t("skipped")) },
-            UnitState::Failed { reason } => {
-                // The reason is not public, since it may contain a path on a volunteer's disk.
-                span.bad { (cx.t("failed")) }
-                @if cx.may(rules::INSPECT_JOB_ON_SITE) {
-                    samp { (truncate(&reason.to_string(), chars_max)) }
-                }
-            }
-            UnitState::Validated { .. } | UnitState::Done { .. } => {
-                @if outputs(unit).next().is_none() { span.faint { (cx.t("no output")) } }
-                @for (index, output) in outputs(unit).enumerate().take(outputs_max) {
-                    (preview(output, &format!("{}/{index}", unit_url(unit.id)), chars_max))
-                }
-                @if outputs(unit).count() > outputs_max {
-                    a href=(unit_url(unit.id)) { (cx.t("All files of this unit")) }
-                }
-            }
-        }
-    }
-}
-
-fn preview(output: &Output, url: &str, chars_max: usize) -> Markup {
-    let is_image = image_type(&output.name).is_some() && output.bytes <= IMAGE_BYTES_MAX;
-    html! {
-        div.output {
-            @if is_image { img src=(url) alt=(output.name) loading="lazy"; }
-            @else if let Some(text) = inline_text(output) {
-                samp dir="auto" { (truncate(text, chars_max)) }
-            }
-            p.faint { a href=(url) { code { (output.name) } } " " (Size(output.bytes)) }
-        }
-    }
-}
-
-/// The content of an inline output, if it is printable text.
-pub(super) fn inline_text(output: &Output) -> Option<&str> {
-    output.check().ok()?;
-    let text = str::from_utf8(output.inline.as_deref()?).ok()?;
-    text.chars().all(|c| c.is_whitespace() || !c.is_control()).then(|| text.trim_end())
-}
-
-fn truncate(text: &str, chars_max: usize) -> String {
-    let end = text.char_indices().nth(chars_max);
-    end.map_or_else(|| text.to_owned(), |(end, _)| format!("{} …", &text[..end]))
 }

@@ -7,8 +7,9 @@ use futures_util::stream::{self, Stream, StreamExt as _, TryStreamExt as _};
 use manyhands_core::base::id::JobId;
 use manyhands_core::job::Job;
 use manyhands_core::job::manifest::Manifest;
-use manyhands_core::store::{Store, StoreError};
+use manyhands_core::store::{Store as _, StoreError};
 use manyhands_proto::v1;
+use manyhands_store::SqlStore;
 use manyhands_store::internal::Recipient;
 use tonic::Status;
 
@@ -51,14 +52,14 @@ async fn of_job(
 }
 
 fn message(
-    store: &dyn Store,
+    store: &SqlStore,
     manifest: &Manifest,
     Recipient { unit, host, at }: Recipient,
 ) -> Result<v1::Recipient, StoreError> {
     let mut message = v1::Recipient {
         unit: Some(unit.into()),
         host: host.0,
-        nickname: store.host(host)?.map(|it| it.shown_name().to_owned()).unwrap_or_default(),
+        nickname: store.nickname(host.0)?,
         at_ms: at.0,
         ..Default::default()
     };

@@ -154,7 +154,7 @@ pub(super) async fn unit_warnings(shared: &Shared, id: UnitId) -> Result<Vec<Str
 }
 
 /// Only the engine can make a forecast, since it knows which hosts are connected.
-pub(super) async fn forecast(shared: &Shared, id: JobId) -> Result<Forecast, Status> {
+pub(crate) async fn forecast(shared: &Shared, id: JobId) -> Result<Forecast, Status> {
     match shared.execute(ForecastCommand(id)).await? {
         ForecastReply(forecast)
             if forecast.waits.as_ref().is_some_and(is_independent_of_uploads) =>
