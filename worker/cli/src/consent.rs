@@ -164,10 +164,10 @@ fn prompt(facts: &Facts, project: &Introduction, context: &Context) -> Result<()
     let to = if project.name.is_empty() { String::new() } else { format!(" to {}", project.name) };
     let title = format!("Lend this machine{to}? Please read before you agree.");
     let title = Style::Strong.paint(&title, context.terminal);
-    // The project's own words come first, so that they cannot push the terms off the screen.
+    // The project's own words precede the terms, so that they cannot push those off the screen.
     let science = project.job.as_ref().map(|job| text::paragraph("The science", &job.to_string()));
     let science = science.unwrap_or_default();
-    let question = format!("{science}{title}\n{}Do you agree? [y/N] ", text::for_terminal(facts));
+    let question = format!("{title}\n{science}{}Do you agree? [y/N] ", text::for_terminal(facts));
     // Blocking is fine because nothing else runs yet. Ctrl-C exits.
     if prompt::confirm(&question)? {
         return Ok(());

@@ -165,12 +165,12 @@ impl Agent {
 
 /// The submitter's name according to the coordinator, or else the start of the signing key.
 fn submitter(job: &JobDescription) -> String {
-    if !job.submitter_name.is_empty() {
-        return job.submitter_name.chars().take(NAME_BYTES_MAX).collect();
-    }
-    match PublicKey::from_bytes(&job.submitter) {
-        Ok(key) => format!("key {:.8}", key.to_string()),
-        Err(_invalid) => "unknown".to_owned(),
+    let key = PublicKey::from_bytes(&job.submitter).map(|key| format!("{:.8}", key.to_string()));
+    match (job.submitter_name.as_str(), key) {
+        // A scientist who joins without a name gets the start of their key.
+        (name, Ok(key)) if name.is_empty() || name == key => format!("a scientist (key {key})"),
+        ("", Err(_invalid)) => "unknown".to_owned(),
+        (name, _) => name.chars().take(NAME_BYTES_MAX).collect(),
     }
 }
 

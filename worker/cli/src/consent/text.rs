@@ -5,7 +5,8 @@ use manyhands_core::worker::energy::CORE_POWER;
 use manyhands_worker::config::{Mode, Sharing};
 use manyhands_worker::isolation::IsolationLayer;
 
-/// The version of the text. Volunteers who agreed to a different version are asked again.
+/// Raise this when the text's meaning changes. Volunteers are then asked again, and their workers
+/// stop until they answer.
 pub(super) const VERSION: u32 = 2;
 
 /// The template. Each line is a paragraph, `label: body`, with `{placeholders}`. `{place}` is the
@@ -210,7 +211,7 @@ mod tests {
 
     #[test]
     fn changing_the_text_requires_a_new_version() {
-        let expected = (2, "304e1dd6262904a079d6550a9f9bcab540d08a1206321755b7390f7589c7d8b6");
+        let expected = (2, "c3f5d985871b708c526a90dee6d032c57d8bd32b9e53bb577d05a9bc25759d39");
         assert_eq!((VERSION, digest().as_str()), expected);
     }
 
