@@ -1,4 +1,4 @@
-//! The top-level command line and its help.
+//! The top-level command line.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -30,10 +30,13 @@ use crate::command::join::Join;
 use crate::command::key::Key;
 use crate::command::ledger::Ledger;
 use crate::command::log::Log;
+use crate::command::logs::Logs;
+use crate::command::notify::Notify;
 use crate::command::project::Project;
 use crate::command::python::Python;
 use crate::command::receipt::ShowReceipt;
 use crate::command::recipients::Recipients;
+use crate::command::report::WriteReport;
 use crate::command::retry::Retry;
 use crate::command::revoke::Revoke;
 use crate::command::run::Run;
@@ -41,23 +44,25 @@ use crate::command::scientist::Scientist;
 use crate::command::scientists::Scientists;
 use crate::command::site::Site;
 use crate::command::submit::Submit;
+use crate::command::units::Units;
 use crate::command::verify::Verify;
 use crate::command::watch::Watch;
 use crate::command::why::Why;
+use crate::help;
 
-/// A volunteer computing grid: contribute a machine, or run jobs on volunteers' machines
+/// A volunteer computing grid: lend a machine, or run jobs on those of others
 #[derive(Debug, Parser)]
 #[command(
     name = "manyhands",
     version,
     arg_required_else_help = true,
-    after_help = "Example: manyhands demo\n\n\
-                  Exit codes: 0 success, 1 failure, 2 invalid usage or input."
+    max_term_width = help::COLUMNS
 )]
 pub(crate) struct Cli {
     /// Folder with your key and your coordinator's address [default: manyhands in your config
     /// folder]
     #[arg(long, global = true, env = "MANYHANDS_PROFILE", value_name = "DIR")]
+    #[arg(hide_env_values = true)]
     pub(crate) profile: Option<PathBuf>,
 
     #[command(subcommand)]
@@ -76,6 +81,10 @@ pub(crate) enum Command {
     Check(Check),
     Jobs(Jobs),
     Watch(Watch),
+    Units(Units),
+    Logs(Logs),
+    Report(WriteReport),
+    Notify(Notify),
     Graph(Graph),
     Fetch(Fetch),
     Hold(Hold),
@@ -113,100 +122,64 @@ pub(crate) enum Command {
     Slot(Slot),
 }
 
-/// The headings of the help, each with its commands.
-const HELP_GROUPS: [(&str, &[&str]); 5] = [
-    ("Try it out", &["demo"]),
-    ("Contribute a machine", &["worker", "top", "peers"]),
-    (
-        "Run jobs",
-        &[
-            "join",
-            "key",
-            "doctor",
-            "download",
-            "cc",
-            "python",
-            "import",
-            "image",
-            "check",
-            "submit",
-            "run",
-            "jobs",
-            "watch",
-            "graph",
-            "fetch",
-            "hold",
-            "release",
-            "adjust",
-            "cancel",
-            "retry",
-            "delete",
-            "why",
-            "receipt",
-            "verify",
-            "recipients",
-            "ledger",
-            "site",
-        ],
-    ),
-    (
-        "Operate a grid",
-        &[
-            "coordinator",
-            "invite",
-            "invites",
-            "hosts",
-            "host",
-            "scientists",
-            "scientist",
-            "revoke",
-            "log",
-            "project",
-            "evidence",
-        ],
-    ),
-    ("Other commands", &["update", "completions", "help"]),
-];
-
 impl Cli {
     /// Parses the command line. Exits the process on a usage error.
     pub(crate) fn read(arguments: impl Iterator<Item = OsString>) -> Self {
-        let command = Self::command();
-        let template = format!(
-            "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n{}\n\
-             Options:\n{{options}}{{after-help}}",
-            command_list(&command)
-        );
-        let matches = command.help_template(template).get_matches_from(arguments);
+        let matches = help::grouped(Self::command()).get_matches_from(arguments);
         Self::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())
     }
 }
 
-/// Formats the help's list of commands, by group.
-fn command_list(command: &clap::Command) -> String {
-    let about = |name: &str| match command.find_subcommand(name) {
-        Some(subcommand) => subcommand.get_about().map(ToString::to_string).unwrap_or_default(),
-        None => "Show this help, or the help of a command".to_owned(),
-    };
-    let line = |name: &&str| format!("  {name:<12} {}\n", about(name));
-    let group = |(heading, names): &(&str, &[&str])| {
-        format!("\n{heading}:\n{}", names.iter().map(line).collect::<String>())
-    };
-    HELP_GROUPS.iter().map(group).collect()
-}
-
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
-
     use super::*;
 
+    /// The command and all below it, each with its full name.
+    fn all(command: &clap::Command, name: &str) -> Vec<(String, clap::Command)> {
+        let visible =
+            command.get_subcommands().filter(|it| !it.is_hide_set() && it.get_name() != "help");
+        let below = visible.flat_map(|it| all(it, &format!("{name} {}", it.get_name())));
+        [(name.to_owned(), command.clone())].into_iter().chain(below).collect()
+    }
+
+    fn commands() -> Vec<(String, clap::Command)> {
+        let mut command = help::grouped(Cli::command());
+        command.build();
+        all(&command, "manyhands")
+    }
+
     #[test]
-    fn every_command_is_in_a_help_group() {
-        let command = Cli::command();
-        let all = command.get_subcommands().filter(|it| !it.is_hide_set());
-        let all: BTreeSet<&str> = all.map(clap::Command::get_name).chain(["help"]).collect();
-        let grouped = HELP_GROUPS.iter().flat_map(|(_, names)| names.iter().copied());
-        assert_eq!(grouped.collect::<BTreeSet<&str>>(), all);
+    fn long_help_lists_every_command_once() {
+        let mut command = help::grouped(Cli::command());
+        let text = command.render_long_help().to_string();
+        for name in
+            command.get_subcommands().filter(|it| !it.is_hide_set()).map(clap::Command::get_name)
+        {
+            assert_eq!(text.matches(&format!("\n  {name} ")).count(), 1, "{name}");
+        }
+    }
+
+    #[test]
+    fn all_help_fits_80_columns_and_the_short_one_a_screen() {
+        let mut long_lines = Vec::new();
+        for (_, mut command) in commands() {
+            let text = format!("{}{}", command.render_help(), command.render_long_help());
+            long_lines.extend(text.lines().filter(|it| it.chars().count() > 80).map(str::to_owned));
+        }
+        assert_eq!(long_lines, [""; 0]);
+        assert!(help::grouped(Cli::command()).render_help().to_string().lines().count() < 24);
+    }
+
+    #[test]
+    fn commands_that_read_a_grid_take_json_and_data() {
+        let readers = "jobs watch units logs why graph fetch report notify receipt recipients site \
+                       hosts invites scientists scientist log evidence";
+        let commands = commands();
+        for name in readers.split(' ').chain(["ledger export"]) {
+            let (_, command) =
+                commands.iter().find(|it| it.0 == format!("manyhands {name}")).unwrap();
+            let has = |flag| command.get_arguments().any(|it| it.get_long() == Some(flag));
+            assert!(has("json") && has("data"), "{name}");
+        }
     }
 }

@@ -6,6 +6,8 @@ mod context;
 mod cost;
 mod demo;
 mod failure;
+mod help;
+mod job_paths;
 mod logging;
 mod operator;
 mod parse;
@@ -13,6 +15,7 @@ mod plural;
 mod progress;
 mod releases;
 mod signer;
+mod summary;
 
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -95,6 +98,10 @@ async fn dispatch(command: Command, context: &Context) -> Result<(), Failure> {
         Command::Key(it) => it.run(context),
         Command::Ledger(it) => it.run(context).await,
         Command::Log(it) => it.run(context).await,
+        Command::Logs(it) => it.run(context).await,
+        Command::Notify(it) => it.run(context).await,
+        Command::Report(it) => Box::pin(it.run(context)).await,
+        Command::Units(it) => it.run(context).await,
         Command::Project(it) => it.run(context),
         Command::Python(it) => it.run(context),
         Command::Receipt(it) => it.run(context).await,

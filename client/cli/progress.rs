@@ -1,15 +1,18 @@
 //! Displays a job's progress: a bar in a terminal, and plain lines in a log or a pipe.
 
-use std::fmt;
-use std::time::Duration;
+mod rate;
 
-use indicatif::{MultiProgress, ProgressBar, ProgressState, ProgressStyle};
+use std::time::{Duration, Instant};
+
+use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use manyhands::workflow::stage_name;
 use manyhands_console::failure::Failure;
-use manyhands_console::terminal::{Style, Terminal, plain, render};
+use manyhands_console::listing::JobRow;
+use manyhands_console::terminal::{Style, Terminal, escape_json, plain, render};
 use manyhands_core::base::time::Span;
 use manyhands_proto::v1;
 
+use self::rate::Rate;
 use crate::plural::{counted, labelled};
 
 /// How often the bar is redrawn without an update.
@@ -30,8 +33,11 @@ pub(crate) struct Progress {
     ended_max: u64,
     /// The warnings that have already been shown.
     warnings: Vec<String>,
+    rate: Rate,
     /// Whether standard output is for other text.
     uses_stderr: bool,
+    /// Whether each update is a line of JSON instead.
+    is_json: bool,
 }
 
 impl Progress {
@@ -49,13 +55,20 @@ impl Progress {
             last_logged,
             ended_max,
             warnings,
+            rate: Rate::default(),
             uses_stderr: false,
+            is_json: false,
         }
     }
 
     /// Like [`new`](Self::new), but nothing goes to standard output.
     pub(crate) fn on_stderr(terminal: Terminal) -> Self {
         Self { uses_stderr: true, ..Self::new(terminal) }
+    }
+
+    /// Prints each update as a line of JSON.
+    pub(crate) fn as_json(terminal: Terminal) -> Self {
+        Self { is_json: true, ..Self::on_stderr(terminal) }
     }
 
     fn line(&self, text: &str) -> Result<(), Failure> {
@@ -73,6 +86,11 @@ impl Progress {
 
     /// Updates the display.
     pub(crate) fn show(&mut self, job: &v1::Job) -> Result<(), Failure> {
+        if self.is_json {
+            let json =
+                serde_json::to_string(&JobRow::from(job.clone())).map_err(Failure::failed)?;
+            return self.terminal.line(&escape_json(&json));
+        }
         let units = job.units.unwrap_or_default();
         self.ended_max = self.ended_max.max(units_ended(&units));
         if !has_ended(job) && self.warnings != job.warnings {
@@ -91,7 +109,12 @@ impl Progress {
         // A workflow grows when results decide the units of a stage.
         self.bar.set_length(units.total);
         self.bar.set_position(units_ended(&units));
-        self.bar.set_message(time_left(job).map_or_else(String::new, |it| format!("{it} left")));
+        let figures = [
+            Some(format!("{} of {} done", units_done(&units), units.total)),
+            self.rate.update(job, units_ended(&units), Instant::now()),
+            time_left(job).map(|it| format!("{it} left")),
+        ];
+        self.bar.set_message(figures.into_iter().flatten().collect::<Vec<_>>().join("  "));
         self.status.set_message(render(&self.status_line(job, &units)));
         while self.stages.len() < job.stages.len() {
             self.stages.push(self.add_line());
@@ -117,7 +140,7 @@ impl Progress {
 
     /// Prints a permanent line above the display.
     pub(crate) fn announce(&self, text: &str) -> Result<(), Failure> {
-        if self.terminal.live() {
+        if self.terminal.live() && !self.is_json {
             return Ok(self.screen.println(render(text))?);
         }
         self.line(text)
@@ -142,18 +165,18 @@ impl Progress {
             let (name, units) = (plain(stage_name(it)), it.units.unwrap_or_default());
             match it.is_deferred {
                 true => format!("{name} -"),
-                false => format!("{name} {}/{}", units_ended(&units), units.total),
+                false => format!("{name} {}/{}", units_done(&units), units.total),
             }
         };
         let stages: Vec<String> = job.stages.iter().map(stage).collect();
         let stages =
             if stages.is_empty() { String::new() } else { format!(" ({})", stages.join(", ")) };
         self.line(&format!(
-            "job {}: {} of {}{stages}, {} in flight{}{}{forecast}",
+            "job {}: {} of {} done{stages}, {} in progress{}{}{forecast}",
             job.id,
-            units_ended(units),
+            units_done(units),
             counted(units.total, "unit"),
-            counted(job.replicas_leased, "replica"),
+            units.open,
             failures(units),
             self.phase(job, units)
         ))
@@ -175,10 +198,9 @@ impl Progress {
     }
 
     fn status_line(&self, job: &v1::Job, units: &v1::UnitCounts) -> String {
-        let in_flight = format!("{} in flight", counted(job.replicas_leased, "replica"));
-        let waiting = format!("{} waiting", counted(units.waiting, "unit"));
+        let v1::UnitCounts { open, waiting, .. } = units;
         let line = match job.waits_for.as_str() {
-            "" => format!("{in_flight}, {waiting}{}", self.phase(job, units)),
+            "" => format!("{open} in progress, {waiting} waiting{}", self.phase(job, units)),
             reason => plain(reason),
         };
         let line = Style::Faint.paint(&line, self.terminal);
@@ -193,7 +215,7 @@ pub(crate) fn describe_stage(stage: &v1::Job) -> String {
     if stage.is_deferred {
         return if has_ended(stage) { "no units" } else { "units not yet known" }.to_owned();
     }
-    let others = labelled(&[(open, "running"), (skipped, "skipped"), (stage.reused, "reused")]);
+    let others = labelled(&[(open, "in progress"), (skipped, "skipped"), (stage.reused, "reused")]);
     [vec![format!("{} of {total} done", done + validated)], others].concat().join(", ")
 }
 
@@ -214,8 +236,13 @@ fn time_left(job: &v1::Job) -> Option<String> {
     })
 }
 
+/// The number of units that have a verified result.
+pub(crate) fn units_done(units: &v1::UnitCounts) -> u64 {
+    units.validated + units.done
+}
+
 /// The number of units that have a result, have failed, or were cancelled or skipped.
-pub(crate) fn units_ended(units: &v1::UnitCounts) -> u64 {
+fn units_ended(units: &v1::UnitCounts) -> u64 {
     units.validated + units.done + units.failed + units.cancelled + units.skipped
 }
 
@@ -229,13 +256,8 @@ pub(crate) fn failures(units: &v1::UnitCounts) -> String {
 }
 
 fn bar_style(terminal: Terminal) -> ProgressStyle {
-    let bar = if terminal.colour() { "{bar:40.green/black.bright}" } else { "{bar:40}" };
-    let template = format!("  {bar}  {{percent:>3}} %  {{pos}}/{{len}} units  {{rate}}  {{msg}}");
-    let rate = |state: &ProgressState, out: &mut dyn fmt::Write| {
-        // A write error only leaves the rate blank, and cannot be reported from here.
-        let (Ok(()) | Err(fmt::Error)) = write!(out, "{:.1}/s", state.per_sec());
-    };
-    styled(&template).progress_chars("━╸─").with_key("rate", rate)
+    let bar = if terminal.colour() { "{bar:20.green/black.bright}" } else { "{bar:20}" };
+    styled(&format!("  {bar} {{percent:>3}} %  {{wide_msg}}")).progress_chars("━╸─")
 }
 
 fn line_style() -> ProgressStyle {

@@ -4,7 +4,9 @@
 
 use manyhands_net::link::Channel;
 use manyhands_proto::v1::confidentiality_client::ConfidentialityClient;
+use manyhands_proto::v1::notifications_client::NotificationsClient;
 use manyhands_proto::v1::releases_client::ReleasesClient;
+use manyhands_proto::v1::units_client::UnitsClient;
 
 use crate::fetch::Destination;
 use crate::job_file::JobFile;
@@ -12,6 +14,9 @@ use crate::session::Session;
 
 pub use crate::fetch::FetchError::Taken as FolderInUse;
 pub use crate::ledger::ExportError::Taken as ExportTargetInUse;
+
+/// The summary of 100 stages may have 2,000 causes, each with its logs.
+const UNITS_MESSAGE_BYTES_MAX: usize = 32 << 20;
 
 impl JobFile {
     /// One-line warnings about likely mistakes in the job file.
@@ -29,6 +34,18 @@ impl Session {
     #[must_use]
     pub fn confidentiality(&self) -> ConfidentialityClient<Channel> {
         ConfidentialityClient::new(self.channel.clone())
+    }
+
+    /// A client of the `Units` service.
+    #[must_use]
+    pub fn units(&self) -> UnitsClient<Channel> {
+        UnitsClient::new(self.channel.clone()).max_decoding_message_size(UNITS_MESSAGE_BYTES_MAX)
+    }
+
+    /// A client of the `Notifications` service.
+    #[must_use]
+    pub fn notifications(&self) -> NotificationsClient<Channel> {
+        NotificationsClient::new(self.channel.clone())
     }
 
     /// A client of the `Releases` service.

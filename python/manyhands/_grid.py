@@ -38,6 +38,7 @@ from ._sample import await_sample, sample_job
 from ._sizes import UNMEASURED_MAX, Plan, planned
 from ._source import Bundle, Packer, Program, Seeds, Setup, bundled
 from ._table import argument_names, row
+from ._workflow import Workflow
 
 if TYPE_CHECKING:
     import pandas
@@ -342,9 +343,7 @@ class Grid(Executor):
         `receipt["assurance"]["claim"]` is a one-sentence summary. If the calls had futures among
         their arguments, `receipt["stages"]` has the receipts of all jobs that they depend on.
         """
-        number = job if isinstance(job, int) else job.job
-        if number is None:
-            raise ValueError("the job is not submitted yet; wait for its results, then try again")
+        number = _job_number(job)
         for run in self._running():
             is_ending = run.job == number and all(call.done() for call in run.calls)
             if is_ending and run is not threading.current_thread():
@@ -352,6 +351,10 @@ class Grid(Executor):
         profile = [] if self.profile is None else ["--profile", self.profile]
         output = run_program(find_program(), *profile, "receipt", str(number), "--json")
         return dict(json.loads(output))
+
+    def units(self, job: Union[int, Call, Results[Any]]) -> "pandas.DataFrame":
+        """Returns the state, CPU time and memory of each unit of a job, future or `map`."""
+        return Workflow(_job_number(job), profile=self.profile).units()
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """Stops accepting calls. With `wait`, blocks until the submitted calls have finished.
@@ -500,3 +503,10 @@ class Grid(Executor):
     say, leave, forget, is_gone = log, detach, drop_link, is_stopped
     ended, broke = on_run_finished, mark_broken
     wishes = property(lambda self: self.options, lambda self, new: setattr(self, "options", new))
+
+
+def _job_number(job: Union[int, Call, Results[Any]]) -> int:
+    number = job if isinstance(job, int) else job.job
+    if number is None:
+        raise ValueError("the job is not submitted yet; wait for its results, then try again")
+    return number

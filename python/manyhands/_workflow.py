@@ -5,10 +5,14 @@ from __future__ import annotations
 import json
 import os
 import time
-from typing import Any, Dict, List, Optional, Union
+from typing import TYPE_CHECKING, Any, Dict, Iterable, List, Optional, Union
 
 from ._private import run
 from ._program import find_program
+from ._units import failures_frame, units_frame
+
+if TYPE_CHECKING:
+    import pandas
 
 Path = Union[str, "os.PathLike[str]"]
 
@@ -79,6 +83,42 @@ class Workflow:
     def why(self) -> str:
         """Explains its state in a sentence."""
         return self._run("why").strip()
+
+    def units(
+        self,
+        state: Union[str, Iterable[str]] = (),
+        where: Union[str, Iterable[str]] = (),
+        *,
+        sort: Optional[str] = None,
+        reverse: bool = False,
+        limit: Optional[int] = None,
+    ) -> pandas.DataFrame:
+        """A table with a row for each unit of all stages: its parameters, state, costs and logs.
+
+        `state` is one such as "failed", and `where` a condition such as "n>=10", or several.
+        """
+        flags = ["--reverse"] * reverse
+        for name, given in ("state", state), ("where", where):
+            flags += [f"--{name}={it}" for it in ([given] if isinstance(given, str) else given)]
+        options = {"sort": sort, "limit": limit}
+        flags += [f"--{name}={it}" for name, it in options.items() if it is not None]
+        return units_frame(json.loads(self._run("units", "--json", *flags)))
+
+    def failures(self) -> pandas.DataFrame:
+        """A table with a row for each cause of failure, the most frequent first."""
+        return failures_frame(json.loads(self._run("units", "--summary", "--json"))["failures"])
+
+    def logs(self, unit: int) -> str:
+        """The end of a unit's standard error, after that of its standard output if it failed."""
+        return command(self.profile, "logs", f"{self.number}/{int(unit)}")
+
+    def report(self, file: Path) -> None:
+        """Writes the job's report, as one HTML file."""
+        self._run("report", f"--to={os.fspath(file)}")
+
+    def notify(self, destination: str) -> None:
+        """Has a webhook or an e-mail address told when the job ends, starts failing or stalls."""
+        self._run("notify", "--", destination)
 
     def fetch(self, folder: Path) -> None:
         """Downloads the outputs so far into `folder`, with a subfolder for each stage."""

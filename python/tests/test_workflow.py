@@ -49,3 +49,23 @@ def test_workflow_is_submitted_replaced_and_fetched(private, tmp_path):
     blocked.cancel()
     with pytest.raises(RuntimeError, match="already finished"):
         workflow.cancel()
+
+
+def test_units_and_failures_are_tables(private, tmp_path):
+    job_file = tmp_path / "job.toml"
+    job_file.write_text(
+        f"name = 'mixed'\nmodule = '{MODULE}'\nargs = ['{{p}}']\nquorum.size = 1\n"
+        "axis = [{ name = 'p', values = ['3', '13', 'many'] }]"
+    )
+    job = Workflow.submit(job_file, profile=private.profile)
+    counts = job.wait()["units"]
+    units = job.units()
+    assert list(units["state"]) == ["done", "done", "failed"]
+    assert (counts["done"], counts["failed"]) == (2, 1)
+    assert (units["memory_bytes"] > 0).all()
+    assert list(job.units("done", "p>5")["p"]) == [13]
+    assert job.units("cancelled").empty
+    assert job.failures()[["count", "units"]].values.tolist() == [[1, [2]]]
+    assert job.logs(2).strip() == units["stderr"][2].strip()
+    job.report(tmp_path / "report.html")
+    assert "Failures by cause" in (tmp_path / "report.html").read_text()

@@ -37,6 +37,7 @@ pub(crate) struct Release {
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example: manyhands adjust 3 --priority 9 --deadline '14 days'",
+    override_usage = "manyhands adjust [OPTIONS] <--priority <N>|--deadline <DURATION>> <JOB>",
     group(ArgGroup::new("change").required(true).multiple(true))
 )]
 pub(crate) struct Adjust {

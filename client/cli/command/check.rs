@@ -62,7 +62,7 @@ const RERUN_GAP: Duration = Duration::from_millis(1_100);
 /// The exit code of a shell command that was interrupted.
 const INTERRUPTED: i32 = 130;
 
-/// Run one unit of a job twice on this machine, and compare the outputs
+/// Run one unit of a job twice here, and compare the outputs
 ///
 /// The program runs in the same sandbox as on a volunteer's machine, and nothing is uploaded. If it
 /// supports checkpoints, the second run is interrupted and resumed. With --native, sample units

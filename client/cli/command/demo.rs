@@ -23,7 +23,7 @@ const JOB: (&str, &[u8]) =
 const MODULE: (&str, &[u8]) =
     ("tasks/wasm/mersenne.wasm", include_bytes!("../../../tasks/wasm/mersenne.wasm"));
 
-/// Run a demo grid: a coordinator, three workers (one cheats) and a real job
+/// Run a demo grid with three workers (one cheats) and a real job
 ///
 /// All processes run on this machine, on loopback and free ports, in a temporary folder.
 #[derive(Debug, Args)]

@@ -33,6 +33,9 @@ pub(crate) struct Evidence {
     host: Option<u64>,
     #[command(flatten)]
     grid: GridArgs,
+    /// Print JSON, which an export always is
+    #[arg(long = "json", conflicts_with = "verify")]
+    _json: bool,
     /// Verify the proof in this file, without a coordinator
     #[arg(long, value_name = "FILE", conflicts_with_all = ["host", "data"])]
     verify: Option<PathBuf>,

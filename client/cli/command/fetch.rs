@@ -10,7 +10,7 @@ use manyhands::layout::{INDEX_FILE, Layout};
 use manyhands::session::Session;
 use manyhands::workflow;
 use manyhands_console::failure::Failure;
-use manyhands_console::terminal::{Terminal, plain, plain_lines};
+use manyhands_console::terminal::{Terminal, escape_json, plain, plain_lines};
 use manyhands_core::base::plural;
 use manyhands_core::base::size::Size;
 use manyhands_proto::convert::digest;
@@ -18,10 +18,11 @@ use manyhands_proto::v1;
 use manyhands_proto::v1::why_request::About;
 
 use crate::context::Context;
-use crate::failure;
+use crate::operator::GridArgs;
 use crate::parse::parse_value;
 use crate::plural::counted;
 use crate::progress::{has_ended, percent_bar};
+use crate::{failure, summary};
 
 /// The number of unwritten outputs that are named for one job. The table has all of them.
 const UNWRITTEN_SHOWN: usize = 10;
@@ -37,18 +38,27 @@ const UNWRITTEN_SHOWN: usize = 10;
 pub(crate) struct Fetch {
     /// The job's number
     #[arg(value_parser = parse_value::<u64>)]
-    pub(super) job: u64,
+    job: u64,
     /// The destination folder [default: job-ID]
     #[arg(long, value_name = "DIR")]
-    pub(super) to: Option<PathBuf>,
+    to: Option<PathBuf>,
     /// Also download a workflow's temporary outputs, unless they have been discarded
     #[arg(long)]
-    pub(super) temporary: bool,
+    temporary: bool,
+    /// Print a line of JSON for each stage
+    #[arg(long)]
+    json: bool,
+    #[command(flatten)]
+    grid: GridArgs,
 }
 
 impl Fetch {
+    pub(super) fn new(job: u64, to: Option<PathBuf>) -> Self {
+        Self { job, to, temporary: false, json: false, grid: GridArgs::default() }
+    }
+
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let (session, _) = context.session().await?;
+        let session = self.grid.session(context).await?;
         let job = session.jobs().get(v1::GetJobRequest { job: self.job }).await?.into_inner();
         let dir = self.to.clone().unwrap_or_else(|| PathBuf::from(format!("job-{}", job.id)));
         if dir.is_file() {
@@ -56,12 +66,23 @@ impl Fetch {
             return Err(Failure::bad_input(message).hint("choose another folder with --to"));
         }
         let stages: Vec<_> = workflow::stages(&job).zip(workflow::folders(&job)).collect();
-        if let [(only, _)] = stages[..] {
-            let fetched =
-                self.fetch_stage(context, &session, only, (Destination::new(&dir), &dir)).await?;
-            return finish_stage(context, &session, (only, &dir), &fetched).await;
+        let [(only, _)] = stages[..] else {
+            return self.fetch_workflow(context, &session, (&job, &stages), &dir).await;
+        };
+        let fetched =
+            self.fetch_stage(context, &session, only, (Destination::new(&dir), &dir)).await?;
+        let result = finish_stage(context, &session, (only, &dir), &fetched).await;
+        print_summary(context.terminal, &session, &job, [&fetched].into_iter()).await;
+        result
+    }
+
+    /// Prints a line on standard output, unless that is for JSON.
+    fn say(&self, terminal: Terminal, text: &str) -> Result<(), Failure> {
+        if !self.json {
+            return terminal.line(text);
         }
-        self.fetch_workflow(context, &session, (&job, &stages), &dir).await
+        terminal.note(text);
+        Ok(())
     }
 
     async fn fetch_workflow(
@@ -96,9 +117,10 @@ impl Fetch {
                 .terminal
                 .note(&format!("updated {dir}; the stages that it replaced are in {backup}"));
         }
-        for (stage, dir, fetched) in fetched {
-            result = result.and(finish_stage(context, session, (stage, &dir), &fetched).await);
+        for (stage, dir, fetched) in &fetched {
+            result = result.and(finish_stage(context, session, (stage, dir), fetched).await);
         }
+        print_summary(context.terminal, session, job, fetched.iter().map(|it| &it.2)).await;
         result
     }
 
@@ -115,7 +137,7 @@ impl Fetch {
             let (about, dir) =
                 (Some(About::Unit(v1::UnitRef { job: job.id, unit: 0 })), dir.display());
             let reason = session.jobs().why(v1::WhyRequest { about }).await?.into_inner().sentence;
-            terminal.line(&format!("{dir}: nothing to fetch; {}", plain(&reason)))?;
+            self.say(terminal, &format!("{dir}: nothing to fetch; {}", plain(&reason)))?;
             return Ok(Fetched::default());
         }
         let bar = bar(context, job);
@@ -138,7 +160,10 @@ impl Fetch {
         } else {
             String::new()
         };
-        terminal.line(&(describe(&fetched) + &skipped))?;
+        if self.json {
+            terminal.line(&escape_json(&to_json(job, dir, &fetched).to_string()))?;
+        }
+        self.say(terminal, &(describe(&fetched) + &skipped))?;
         for file in &fetched.changes {
             terminal.note(&format!(
                 "{file} has changed; the old version is saved next to it as a hidden, numbered \
@@ -146,8 +171,10 @@ impl Fetch {
             ));
         }
         let (dir, layout) = (dir.display(), Layout::of(&manifest).describe());
-        terminal
-            .line(&format!("{dir}: {layout}; {INDEX_FILE} lists the parameters of each unit"))?;
+        self.say(
+            terminal,
+            &format!("{dir}: {layout}; {INDEX_FILE} lists the parameters of each unit"),
+        )?;
         print_problems(terminal, &fetched, &unwritten);
         for warning in job.warnings.iter().filter(|_| !has_ended(job)) {
             terminal.note(&format!("warning: {}", plain(warning)));
@@ -186,14 +213,45 @@ fn open_folder(
     Ok(folder)
 }
 
-fn print_problems(terminal: Terminal, fetched: &Fetched, unwritten: &[Unwritten]) {
-    let named = |first: u32, units: u32| match units - 1 {
+fn to_json(job: &v1::Job, dir: &Path, fetched: &Fetched) -> serde_json::Value {
+    serde_json::json!({
+        "job": job.id,
+        "folder": dir.to_string_lossy(),
+        "units": {
+            "total": fetched.units_total, "done": fetched.units_done,
+            "failed": fetched.units_failed,
+        },
+        "files": {
+            "written": fetched.files_written, "present": fetched.files_present,
+            "changed": fetched.files_changed, "lost": fetched.files_lost,
+            "temporary": fetched.files_temporary,
+        },
+        "size_bytes": fetched.size_bytes,
+    })
+}
+
+/// Prints the job's summary. An older coordinator has none, so the first errors stand in for it.
+async fn print_summary<'a>(
+    terminal: Terminal,
+    session: &Session,
+    job: &v1::Job,
+    stages: impl Iterator<Item = &'a Fetched>,
+) {
+    if !summary::note(terminal, session, job).await {
+        for Reason { words: message, first, units } in stages.flat_map(|it| &it.reasons) {
+            terminal.note(&format!("{} failed: {}", named(*first, *units), plain_lines(message)));
+        }
+    }
+}
+
+fn named(first: u32, units: u32) -> String {
+    match units - 1 {
         0 => format!("unit {first}"),
         others => format!("unit {first} and {others} more"),
-    };
-    for Reason { words: message, first, units } in &fetched.reasons {
-        terminal.note(&format!("{} failed: {}", named(*first, *units), plain_lines(message)));
     }
+}
+
+fn print_problems(terminal: Terminal, fetched: &Fetched, unwritten: &[Unwritten]) {
     for Unwritten { output, first, units, .. } in unwritten.iter().take(UNWRITTEN_SHOWN) {
         terminal.note(&format!(
             "warning: {} did not write `{}`; if that is expected, list it in `optional`",

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use clap::{Args, ValueEnum};
+use manyhands::session::Session;
 use manyhands::{fetch, workflow};
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::plain;
@@ -16,6 +17,7 @@ use manyhands_proto::v1;
 use super::submit::{self, DEFERRED, Loaded, submitted_digest};
 use crate::context::Context;
 use crate::failure;
+use crate::operator::GridArgs;
 use crate::plural::counted;
 use crate::progress::{describe_stage, failures};
 
@@ -32,6 +34,11 @@ pub(crate) struct Graph {
     /// The diagram's language
     #[arg(long, value_enum, default_value_t = Format::Mermaid)]
     format: Format,
+    /// Print JSON
+    #[arg(long, conflicts_with = "format")]
+    json: bool,
+    #[command(flatten)]
+    grid: GridArgs,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -60,9 +67,14 @@ struct Edge {
 impl Graph {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let nodes = match self.workflow.parse() {
-            Ok(job) if !Path::new(&self.workflow).exists() => submitted(context, job).await?,
+            Ok(job) if !Path::new(&self.workflow).exists() => {
+                submitted(&self.grid.session(context).await?, job).await?
+            }
             _ => local(submit::read_workflow(context, self.workflow.into(), None).await?),
         };
+        if self.json {
+            return context.terminal.json(&to_json(&nodes, &edges(&nodes)));
+        }
         let lines = match self.format {
             Format::Mermaid => mermaid(&nodes, &edges(&nodes)),
             Format::Dot => dot(&nodes, &edges(&nodes)),
@@ -85,8 +97,7 @@ fn local(Loaded { workflow, sources, .. }: Loaded) -> Vec<Node> {
     nodes
 }
 
-async fn submitted(context: &Context, job: u64) -> Result<Vec<Node>, Failure> {
-    let (session, _) = context.session().await?;
+async fn submitted(session: &Session, job: u64) -> Result<Vec<Node>, Failure> {
     let get = async |job| {
         Ok::<_, Failure>(session.jobs().get(v1::GetJobRequest { job }).await?.into_inner())
     };
@@ -95,7 +106,7 @@ async fn submitted(context: &Context, job: u64) -> Result<Vec<Node>, Failure> {
     let (job, mut nodes) = (get(job).await?, Vec::new());
     for stage in workflow::stages(&job) {
         let progress = describe_stage(stage) + &failures(&stage.units.unwrap_or_default());
-        let manifest = fetch::manifest(&session, stage).await.map_err(failure::fetch)?;
+        let manifest = fetch::manifest(session, stage).await.map_err(failure::fetch)?;
         nodes.push(Node::stage(
             [workflow::stage_name(stage).to_owned(), progress],
             digest_of(stage)?,
@@ -155,6 +166,18 @@ fn edges(nodes: &[Node]) -> BTreeSet<Edge> {
         node.manifest.iter().flat_map(|it| it.dependencies().list()).map(move |it| (to, it))
     });
     inputs.filter_map(|(to, input)| edge(to, input)).collect()
+}
+
+/// An edge has the positions of its nodes.
+fn to_json(nodes: &[Node], edges: &BTreeSet<Edge>) -> serde_json::Value {
+    let node = |it: &Node| serde_json::json!({ "name": it.lines[0], "notes": it.lines[1..] });
+    let edge = |it: &Edge| {
+        let Edge { from, to, label, is_dashed } = it;
+        serde_json::json!({ "from": from, "to": to, "label": label, "optional": is_dashed })
+    };
+    let (nodes, edges): (Vec<_>, Vec<_>) =
+        (nodes.iter().map(node).collect(), edges.iter().map(edge).collect());
+    serde_json::json!({ "nodes": nodes, "edges": edges })
 }
 
 fn mermaid(nodes: &[Node], edges: &BTreeSet<Edge>) -> Vec<String> {

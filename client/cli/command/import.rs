@@ -39,6 +39,8 @@ enum System {
 /// Write a job file from an application's templates and a folder of inputs
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLE)]
+#[command(override_usage = "manyhands import boinc [OPTIONS] --module <FILE> <INPUT_TEMPLATE>\n\
+                            \x20      <OUTPUT_TEMPLATE> [INPUTS]")]
 struct Boinc {
     /// The input template
     input_template: PathBuf,

@@ -18,7 +18,7 @@ use crate::failure;
 use crate::operator::GridArgs;
 use crate::parse::parse_value;
 use crate::plural::counted;
-use crate::progress::{describe_forecast, describe_stage, failures, has_ended, units_ended};
+use crate::progress::{describe_forecast, describe_stage, failures, has_ended, units_done};
 
 const PAGE_SIZE: u32 = 1_000;
 
@@ -60,15 +60,17 @@ impl Jobs {
         let fields = [
             ("job", format!("{} {}", job.id, job.name)),
             ("state", listing::state(&job).to_owned()),
-            ("units", format!("{} of {} ended", units_ended(&units), units.total)),
+            ("done", format!("{} of {}", units_done(&units), counted(units.total, "unit"))),
             ("failed", units.failed.to_string()),
-            ("in flight", counted(job.replicas_leased, "replica")),
-            ("disputes", plain(disputes.as_deref().unwrap_or("counted only with `confidence`"))),
+            ("in progress", units.open.to_string()),
+            ("waiting", units.waiting.to_string()),
             ("manifest", listing::hex(&job.manifest)),
         ];
         let forecast = || describe_forecast(&job).unwrap_or_else(|| "no estimate yet".to_owned());
         let optional = [
             (!has_ended(&job)).then(|| ("forecast", forecast())),
+            disputes.map(|it| ("disputes", plain(&it))),
+            (units.cancelled > 0).then(|| ("cancelled", units.cancelled.to_string())),
             (!job.group.is_empty()).then(|| ("hosts", plain(&job.group))),
             job.confidential.then(|| ("access", "confidential".to_owned())),
             job.priority.map(|priority| ("priority", priority.to_string())),
@@ -79,7 +81,7 @@ impl Jobs {
             job.kept_until_ms.map(|until| ("deletion", time_until(until))),
         ];
         for (name, value) in fields.into_iter().chain(optional.into_iter().flatten()) {
-            let name = Style::Faint.paint(&format!("{name:<10}"), context.terminal);
+            let name = Style::Faint.paint(&format!("{name:<11}"), context.terminal);
             context.terminal.line(&format!("{name} {value}"))?;
         }
         if !job.stages.is_empty() {
@@ -107,7 +109,7 @@ impl Jobs {
             !job.stages.is_empty() || !job.member_of.iter().any(|it| owners.contains(it))
         };
         let rows: Vec<Vec<String>> = jobs.iter().filter(is_listed).map(row).collect();
-        let headers = ["JOB", "NAME", "STATE", "UNITS", "FAILED", "IN FLIGHT", "DISPUTES", "LEFT"];
+        let headers = ["JOB", "NAME", "STATE", "DONE", "FAILED", "IN PROGRESS", "DISPUTES", "LEFT"];
         context.terminal.table(&headers, &rows)?;
         let open = jobs.iter().filter(is_listed).filter(|job| !has_ended(job));
         for warning in open.flat_map(|job| &job.warnings).collect::<BTreeSet<_>>() {
@@ -160,9 +162,9 @@ fn row(job: &v1::Job) -> Vec<String> {
         job.id.to_string(),
         job.name.clone(),
         listing::state(job).to_owned(),
-        format!("{}/{}", units_ended(&units), units.total),
+        format!("{}/{}", units_done(&units), units.total),
         units.failed.to_string(),
-        job.replicas_leased.to_string(),
+        units.open.to_string(),
         job.disputes.as_ref().map_or_else(|| "-".to_owned(), disputes_cell),
         time_left(job),
     ]

@@ -7,6 +7,7 @@ use manyhands_core::base::time::Span;
 use manyhands_core::job::raised_limits::RaisedLimits;
 use manyhands_proto::v1;
 
+use super::notify::NotifyArgs;
 use super::watch;
 use crate::context::Context;
 use crate::operator::GridArgs;
@@ -34,13 +35,15 @@ pub(crate) struct Retry {
     #[arg(long)]
     watch: bool,
     #[command(flatten)]
+    notify: NotifyArgs,
+    #[command(flatten)]
     grid: GridArgs,
 }
 
 impl Retry {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let session = self.grid.session(context).await?;
-        let Self { job, memory, cpu, watch, grid } = self;
+        let Self { job, memory, cpu, watch, notify, grid } = self;
         let raised = RaisedLimits { memory_bytes: memory, cpu_ms: cpu };
         let raised = (!raised.is_empty()).then(|| raised.into());
         let request = v1::RetryRequest { job, raised, is_stage_only: false };
@@ -56,9 +59,9 @@ impl Retry {
         }
         let units = counted(reply.units, "unit");
         context.terminal.line(&format!("retrying {units} of job {job}"))?;
+        notify.apply(context, &session, job).await;
         if watch {
-            let job = watch::watch_until_ended(context, &grid, &session, job).await?;
-            return watch::print_outcome(context, &job);
+            return watch::watch(context, &grid, &session, job).await;
         }
         context.terminal.note(&format!("follow its progress with `manyhands watch {job}`"));
         Ok(())

@@ -10,6 +10,7 @@ use manyhands::session::Session;
 use manyhands::submission;
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::plain_lines;
+use manyhands_core::internal::inspect::printable;
 use manyhands_core::job::manifest::output_pattern::STDOUT;
 use manyhands_proto::convert::canonical_outputs;
 use manyhands_proto::v1;
@@ -47,10 +48,13 @@ impl Run {
         context.terminal.note(&format!("submitted job {job}; `manyhands cancel {job}` stops it"));
         let (joined, progress) = (GridArgs::default(), Progress::on_stderr(context.terminal));
         let ended = watch::show_until_ended(context, &joined, &session, job, progress).await?;
+        let session = context.session().await?.0;
         // `fetch` names the failed units itself.
-        print_outputs(context, &context.session().await?.0, job, self.output.is_empty()).await?;
-        if !self.output.is_empty() {
-            Fetch { job, to: self.to, temporary: false }.run(context).await?;
+        print_outputs(context, &session, job, self.output.is_empty()).await?;
+        if self.output.is_empty() {
+            print_logs(context, &session, job).await?;
+        } else {
+            Box::pin(Fetch::new(job, self.to).run(context)).await?;
         }
         let v1::UnitCounts { done, total, .. } = ended.units.unwrap_or_default();
         if done < total {
@@ -95,6 +99,26 @@ async fn print_outputs(
                 .line(plain_lines(&String::from_utf8_lossy(&content)).trim_end_matches('\n'))?;
         } else {
             io::stdout().write_all(&content).and_then(|()| io::stdout().flush())?;
+        }
+    }
+    Ok(())
+}
+
+/// Prints what the units wrote besides: standard error, or standard output after a failure. The
+/// error of a failed unit has already quoted its standard error.
+async fn print_logs(context: &Context, session: &Session, job: u64) -> Result<(), Failure> {
+    let mut messages =
+        match session.units().list(v1::ListUnitsRequest { job, ..Default::default() }).await {
+            Err(status) if status.code() == tonic::Code::Unimplemented => return Ok(()),
+            result => result?.into_inner(),
+        };
+    while let Some(message) = messages.message().await? {
+        for v1::UnitRecord { unit, error, logs, .. } in message.units {
+            let v1::Logs { stderr, stdout } = logs.unwrap_or_default();
+            let text = printable(if error.is_empty() { &stderr } else { &stdout });
+            if !text.is_empty() {
+                context.terminal.note(&format!("unit {unit} wrote: {}", plain_lines(&text)));
+            }
         }
     }
     Ok(())

@@ -45,6 +45,9 @@ pub(crate) struct Scientist {
     /// Maximum storage on the coordinator, such as "50 GB", or `none` for no limit
     #[arg(long, value_name = "SIZE|none", value_parser = parse_size)]
     stored: Option<v1::Bound>,
+    /// Print JSON
+    #[arg(long)]
+    json: bool,
 }
 
 /// An administrative role.
@@ -91,6 +94,11 @@ impl Scientist {
         }
         if request != no_change {
             scientist.set_quota(session.admin().allot(request).await?.into_inner());
+        }
+        if self.json {
+            return context
+                .terminal
+                .json(&manyhands_console::listing::ScientistRow::from(scientist));
         }
         let [share, jobs, units, stored] = usage(&scientist);
         let fields = [

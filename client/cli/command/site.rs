@@ -13,6 +13,9 @@ use crate::operator::GridArgs;
     after_help = "Example: manyhands site\n\nVolunteers sign in with `manyhands worker site`."
 )]
 pub(crate) struct Site {
+    /// Print the link as JSON, and open no browser
+    #[arg(long)]
+    json: bool,
     #[command(flatten)]
     grid: GridArgs,
 }
@@ -20,6 +23,9 @@ pub(crate) struct Site {
 impl Site {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let link = self.grid.session(context).await?.login().await?;
+        if self.json {
+            return context.terminal.json(&serde_json::json!({ "link": link }));
+        }
         browser::sign_in(context.terminal, &link)
     }
 }

@@ -23,11 +23,12 @@ use manyhands_proto::v1;
 pub(crate) use self::job::{Submitted, submit};
 pub(super) use self::stages::DEFERRED;
 use self::stages::{SubmittedStage, SubmittedWorkflow};
+use super::notify::NotifyArgs;
 use super::watch;
 use crate::context::Context;
-use crate::failure;
 use crate::operator::GridArgs;
 use crate::parse::parse_value;
+use crate::{failure, job_paths};
 
 /// Submit the job or workflow that a job file describes
 ///
@@ -56,6 +57,8 @@ pub(crate) struct Submit {
     /// Watch the job until it has ended
     #[arg(long, conflicts_with = "json")]
     watch: bool,
+    #[command(flatten)]
+    notify: NotifyArgs,
     /// Print JSON
     #[arg(long)]
     json: bool,
@@ -94,7 +97,9 @@ impl Submit {
         if let Some(public) = public {
             describe(context, &session, reply.job, public).await;
         }
+        self.notify.apply(context, &session, reply.job).await;
         let state = reuse::wait_until_copied(&session, reply.job).await?;
+        job_paths::put(&state, &self.job_file);
         let submitted = SubmittedWorkflow::new(&workflow, (&reply, &uploads), &state, &options);
         if workflow.is_plain_job() && reply.existed {
             check_existing(context, &state)?;
@@ -111,9 +116,7 @@ impl Submit {
             self.print_hints(context, &workflow, &submitted, &previous);
         }
         if self.watch {
-            let joined = GridArgs::default();
-            let job = watch::watch_until_ended(context, &joined, &session, reply.job).await?;
-            return watch::print_outcome(context, &job);
+            return watch::watch(context, &GridArgs::default(), &session, reply.job).await;
         }
         Ok(())
     }
@@ -302,8 +305,8 @@ fn check_existing(context: &Context, job: &v1::Job) -> Result<(), Failure> {
     }
     if failed > 0 {
         context.terminal.note(&format!(
-            "job {id} has failed units ({failed} of {total}): `manyhands fetch {id}` shows the \
-             errors, and `manyhands retry {id}` recomputes them"
+            "job {id} has failed units ({failed} of {total}): `manyhands units {id} --summary` \
+             shows the causes, and `manyhands retry {id}` recomputes them"
         ));
     }
     Ok(())

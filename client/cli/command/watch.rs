@@ -18,18 +18,24 @@ use crate::operator::GridArgs;
 use crate::parse::parse_value;
 use crate::plural::counted;
 use crate::progress::{Progress, has_ended};
+use crate::summary;
 
 /// How long to keep reconnecting: enough for a restart or a failover.
 const RECONNECT_TIMEOUT: Duration = Duration::from_secs(30);
 const RECONNECT_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Watch a job until it has ended
+///
+/// It ends with the job's failures by cause, and the limits that would fit its units.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands watch 3")]
 pub(crate) struct Watch {
     /// The job's number
     #[arg(value_parser = parse_value::<u64>)]
     job: u64,
+    /// Print each update as a line of JSON, as `manyhands jobs` has it
+    #[arg(long)]
+    json: bool,
     #[command(flatten)]
     grid: GridArgs,
 }
@@ -37,22 +43,35 @@ pub(crate) struct Watch {
 impl Watch {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let session = self.grid.session(context).await?;
-        let job = watch_until_ended(context, &self.grid, &session, self.job).await?;
-        print_outcome(context, &job)
+        if !self.json {
+            return watch(context, &self.grid, &session, self.job).await;
+        }
+        let progress = Progress::as_json(context.terminal);
+        outcome(&show_until_ended(context, &self.grid, &session, self.job, progress).await?)
+            .map(drop)
     }
 }
 
-/// Shows a job's progress until it ends, and returns its final state. A workflow counts as one job.
-pub(crate) async fn watch_until_ended(
+/// Shows a job's progress until it ends, and then its summary. Fails if any unit failed or was
+/// cancelled.
+pub(super) async fn watch(
     context: &Context,
     grid: &GridArgs,
     session: &Session,
     job: u64,
-) -> Result<v1::Job, Failure> {
-    show_until_ended(context, grid, session, job, Progress::new(context.terminal)).await
+) -> Result<(), Failure> {
+    let job =
+        show_until_ended(context, grid, session, job, Progress::new(context.terminal)).await?;
+    print_warnings(context, &job);
+    // The coordinator may have restarted since `session` was opened.
+    if let Ok(session) = Box::pin(grid.session(context)).await {
+        summary::note(context.terminal, &session, &job).await;
+    }
+    let tick = Style::Good.paint("✓", context.terminal);
+    context.terminal.line(&format!("{tick} {}", outcome(&job)?))
 }
 
-/// Like [`watch_until_ended`], with this display.
+/// Shows a job's progress until it ends, and returns its final state. A workflow counts as one job.
 pub(super) async fn show_until_ended(
     context: &Context,
     grid: &GridArgs,
@@ -132,9 +151,8 @@ async fn reconnect(context: &Context, grid: &GridArgs) -> Session {
     }
 }
 
-/// Prints a job's final state. Fails if any unit failed or was cancelled.
-pub(crate) fn print_outcome(context: &Context, job: &v1::Job) -> Result<(), Failure> {
-    print_warnings(context, job);
+/// Describes a job's final state. That is an error if any unit failed or was cancelled.
+fn outcome(job: &v1::Job) -> Result<String, Failure> {
     let units = job.units.unwrap_or_default();
     let mut done = format!("{} of {} done", units.done, counted(units.total, "unit"));
     done.extend((job.reused > 0).then(|| format!(" ({} reused)", job.reused)));
@@ -148,10 +166,9 @@ pub(crate) fn print_outcome(context: &Context, job: &v1::Job) -> Result<(), Fail
             units.cancelled
         );
         return Err(Failure::failed(message)
-            .hint(format!("`manyhands fetch {}` gets the results and shows the errors", job.id)));
+            .hint(format!("`manyhands fetch {}` gets the results that there are", job.id)));
     }
-    let tick = Style::Good.paint("✓", context.terminal);
-    context.terminal.line(&format!("{tick} job {} is finished: {done}", job.id))
+    Ok(format!("job {} is finished: {done}", job.id))
 }
 
 /// Prints the coordinator's warnings about a job.

@@ -1,7 +1,11 @@
 //! `manyhands why`: explain the state of a job, a unit or a host.
 
 use clap::Args;
+use manyhands::session::Session;
 use manyhands_console::failure::Failure;
+use manyhands_console::terminal::plain;
+use manyhands_core::base::id::UnitId;
+use manyhands_core::internal::inspect::{last_line, printable};
 use manyhands_core::query::Subject;
 use manyhands_proto::v1;
 
@@ -15,6 +19,9 @@ pub(crate) struct Why {
     /// A job (3), a unit (3/17) or a host (host 5)
     #[arg(required = true, num_args = 1..=2)]
     subject: Vec<String>,
+    /// Print JSON
+    #[arg(long)]
+    json: bool,
     #[command(flatten)]
     grid: GridArgs,
 }
@@ -44,8 +51,30 @@ impl Why {
         }
         let session = self.grid.session(context).await?;
         let reply = session.jobs().why(v1::WhyRequest::from(subject)).await?.into_inner();
-        context.terminal.line(&reply.sentence)
+        if self.json {
+            return context.terminal.json(&serde_json::json!({ "explanation": reply.sentence }));
+        }
+        context.terminal.line(&reply.sentence)?;
+        if let Subject::Unit(unit) = subject {
+            note_logs(context, &session, unit, &reply.sentence).await;
+        }
+        Ok(())
     }
+}
+
+/// Quotes a unit's last line, if the caller may read it and `sentence` lacks it.
+async fn note_logs(
+    context: &Context,
+    session: &Session,
+    unit: UnitId,
+    sentence: &str,
+) -> Option<()> {
+    let details = session.units().get(v1::UnitRef::from(unit)).await.ok()?.into_inner();
+    let logs = details.record?.logs?;
+    let line = last_line(&logs.stderr).or_else(|| last_line(&logs.stdout))?;
+    let line = plain(&printable(Some(line).filter(|it| !sentence.contains(it))?));
+    context.terminal.note(&format!("`manyhands logs {unit}` ends with: {line}"));
+    Some(())
 }
 
 #[cfg(test)]

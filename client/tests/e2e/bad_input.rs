@@ -180,8 +180,7 @@ fn every_command_has_help_with_an_example() {
 
 /// The commands that a help text lists.
 fn commands(help: &str) -> impl Iterator<Item = &str> {
-    let before_options = help.lines().take_while(|line| *line != "Options:");
-    let names = before_options.filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+    let names = help.lines().filter_map(|line| Some(line.strip_prefix("  ")?.split_once("  ")?.0));
     names.filter(|name| {
         name.starts_with(|first: char| first.is_ascii_lowercase()) && *name != "help"
     })

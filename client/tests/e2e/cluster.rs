@@ -14,8 +14,8 @@ use std::fs;
 use manyhands_test_support::servers::{new_bucket, new_database, psql, variable};
 
 use self::nodes::{Cluster, NODES, PUBLIC_CLIENT, PUBLIC_FRONT};
-use crate::confidential;
 use crate::grid::{Grid, JobNumber};
+use crate::{confidential, inspection};
 
 const PRIVATE_TEXT: &str = "born 1815-12-10 in London\n";
 
@@ -88,6 +88,14 @@ fn confidential_workflow_shows_nothing_to_outsiders() {
     let (database, bucket) = (new_database(), new_bucket());
     let storage = format!("database = '{database}'\nblobs.bucket = '{bucket}'");
     confidential::run_workflow_and_search_for_marker(&storage);
+}
+
+#[test]
+#[ignore = "needs servers: run deploy/cluster/check.sh"]
+fn records_and_logs_survive_a_crash() {
+    let (database, bucket) = (new_database(), new_bucket());
+    let storage = format!("database = '{database}'\nblobs.bucket = '{bucket}'");
+    inspection::records_and_logs_survive_a_crash(&storage);
 }
 
 #[test]

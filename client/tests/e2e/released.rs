@@ -174,9 +174,22 @@ fn assert_intact(grid: &Grid, release: &Path) {
     grid.ok(&["ledger", "export", &ledger]);
     assert_eq!(balances(&ledger), before);
     assert!(COLLUDERS.iter().all(|name| is_banned(grid, name)), "{}", grid.hosts());
+    assert_units_are_listed(grid);
     if !release.ends_with(FIRST) {
         people::check(grid);
     }
+}
+
+/// These releases stored neither logs nor the times of reports.
+fn assert_units_are_listed(grid: &Grid) {
+    let units = grid.json(&["units", "1", "--json"]);
+    let units = units.as_array().unwrap();
+    assert_eq!(grid.job(JobNumber(1))["units"]["total"], units.len());
+    for unit in units {
+        assert!(unit["state"] != "waiting" && unit["cpu_ms"].is_u64(), "{unit}");
+        assert!(unit["stderr"].is_null() && unit["ended_at_ms"].is_null(), "{unit}");
+    }
+    grid.ok(&["report", "1", "--to", &grid.text("report.html")]);
 }
 
 /// The worker restarts before the coordinator, long after its leases have expired.

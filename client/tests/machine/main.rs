@@ -13,6 +13,7 @@ mod consent;
 mod disk;
 #[cfg(target_os = "linux")]
 mod installing;
+mod mail;
 #[cfg(target_os = "linux")]
 mod native;
 mod page;
@@ -36,6 +37,7 @@ fn main() -> std::process::ExitCode {
         installing::bad_or_killed_download_installs_nothing,
         installing::second_grid_announces_itself_and_can_be_undone,
         installing::full_disk_installs_nothing,
+        mail::notice_waits_for_the_mail_server_across_a_crash,
         cgroup::worker_creates_child_cgroups_and_removes_them,
         cgroup::doctor_reports_whether_the_cgroup_is_delegated,
         native::conda::environment_is_reproducible_and_has_its_own_prefix_and_glibc,
@@ -47,6 +49,7 @@ fn main() -> std::process::ExitCode {
         native::isolation::links_in_an_image_do_not_lead_to_the_host,
         native::isolation::worker_without_user_namespaces_says_so_and_runs_only_modules,
         native::isolation::native_jobs_need_their_own_consent,
+        native::jobs::units_have_their_figures_and_logs,
         native::jobs::run_prints_each_values_output_in_order,
         native::jobs::failures_name_their_cause,
         native::jobs::workflow_mixes_commands_and_modules,

@@ -413,10 +413,13 @@ pub fn graphs_job() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../sandbox/guests/graphs.toml")
 }
 
-/// Parses the number of ended units from a line like `job 1: 133 of 669 units, …`.
+/// Parses the number of ended units from a line like `job 1: 133 of 669 units done, …, 2 failed`.
 fn units_ended(line: &str) -> Option<u64> {
     let (_, rest) = line.split_once(": ")?;
-    rest.split_once(" of ")?.0.parse().ok()
+    let words: Vec<&str> = rest.split([' ', ',', ';']).collect();
+    let is_ended = |pair: &&[&str]| matches!(pair[1], "failed" | "skipped" | "cancelled");
+    let others = words.windows(2).filter(is_ended).filter_map(|pair| pair[0].parse::<u64>().ok());
+    Some(rest.split_once(" of ")?.0.parse::<u64>().ok()? + others.sum::<u64>())
 }
 
 /// Reads all files below a folder, keyed by relative path.

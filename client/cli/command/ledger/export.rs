@@ -19,6 +19,9 @@ use crate::plural::counted;
 pub(crate) struct Export {
     /// The file to write
     file: PathBuf,
+    /// Print JSON
+    #[arg(long)]
+    json: bool,
     #[command(flatten)]
     grid: GridArgs,
 }
@@ -27,6 +30,11 @@ impl Export {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
         let session = self.grid.session(context).await?;
         let head = ledger::export(&session, &self.file).await.map_err(failure::export)?;
+        if self.json {
+            let (file, signer) = (self.file.to_string_lossy(), head.signer.to_string());
+            let row = serde_json::json!({ "file": file, "rows": head.body.rows, "signer": signer });
+            return context.terminal.json(&row);
+        }
         let (file, rows) = (self.file.display(), counted(head.body.rows, "row"));
         context.terminal.line(&format!("exported {rows} to {file}, signed by {}", head.signer))
     }

@@ -28,6 +28,10 @@ use crate::context::Context;
 #[command(after_help = "Example: manyhands project sign --key project.key --coordinator \
                         'manyhands://grid.example.org:7654/#KEY' --coordinator \
                         'manyhands://spare.example.org:7654/#KEY' record")]
+#[command(
+    override_usage = "manyhands project sign [OPTIONS] --key <FILE> --coordinator <INVITE>\n\
+                            \x20      <RECORD>"
+)]
 pub(crate) struct Sign {
     /// The file with the project's key
     #[arg(long, value_name = "FILE")]

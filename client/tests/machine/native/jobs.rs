@@ -149,3 +149,15 @@ pub(crate) fn default_worker_and_another_scientists_job_do_not_meet() -> Result<
     assert!(!lab.path("bob/native-jobs").exists());
     Ok(())
 }
+
+pub(crate) fn units_have_their_figures_and_logs() -> Result<(), String> {
+    let lab = Lab::start()?;
+    lab.prints("echo careful >&2; echo fine", "");
+    lab.fails_with("echo no table; exit 3", "", "code 3");
+    let unit = |job| lab.json(&["units", job, "--json"])[0].clone();
+    let (done, failed) = (unit("1"), unit("2"));
+    assert_eq!((done["stderr"].as_str(), done["stdout"].as_str()), (Some("careful\n"), None));
+    assert_eq!(failed["stdout"], "no table\n");
+    assert!(done["cpu_ms"].is_u64() && done["memory_bytes"].is_u64(), "{done}");
+    Ok(())
+}
