@@ -79,6 +79,8 @@ pub async fn export(session: &Session, path: &Path) -> Result<Signed<Head>, Expo
     if !is_replaceable(path).map_err(io)? {
         return Err(ExportTargetInUse(path.to_owned()));
     }
+    // Write through a link, since replacing one such as /dev/stdout would break its other users.
+    let path = &path.canonicalize().unwrap_or_else(|_| path.to_owned());
     let reply = session.ledger().head(v1::LedgerHeadRequest {}).await?.into_inner();
     let head = match read_line(&reply.document).map_err(ExportError::Head)? {
         Line::Head(head) => head,

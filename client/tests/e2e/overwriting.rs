@@ -41,6 +41,11 @@ fn exports_and_keys_replace_no_other_file() {
     let longer = fs::read(&ledger).unwrap();
     Grid::start().ok(&["ledger", "export", &ledger]);
     assert_eq!(fs::read(grid.path(".ledger.~1~")).unwrap(), longer);
+    symlink(&ledger, grid.path("latest")).unwrap();
+    grid.ok(&["ledger", "export", &grid.text("latest")]);
+    assert!(grid.path("latest").is_symlink());
+    let lines = |bytes: &[u8]| bytes.split(|it| *it == b'\n').count();
+    assert!(lines(&fs::read(&ledger).unwrap()) >= lines(&longer));
 
     assert_eq!(grid.ok(&["project", "key", &key]), grid.ok(&["project", "key", &key]));
     symlink(&key, grid.path("link")).unwrap();
