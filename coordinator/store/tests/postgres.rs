@@ -171,7 +171,8 @@ fn migration_repairs_unit_counts() {
         .map(|table| format!("alter table {table} drop constraint {table}_pkey;"));
     let undo = keys.concat()
         + "drop table claim, result, merged, computer, showcase, remote; drop index job_by_manifest;
-           drop table deletion, deletion_backfill, blob_reader, recipient, uptime;
+           drop table deletion, deletion_backfill, blob_reader, recipient, uptime, subscription;
+           drop index unit_failed;
            alter table volunteer drop first_code_by, drop first_code_until;
            alter table volunteer drop merged_into, drop link, drop link_expires_at, drop recovery;
            alter table job drop column unindexed, add unique (manifest);
