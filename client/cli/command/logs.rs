@@ -5,11 +5,11 @@ use manyhands_console::failure::Failure;
 use manyhands_console::terminal::{Style, Terminal, plain, plain_lines};
 use manyhands_core::base::id::UnitId;
 use manyhands_core::base::size::Size;
-use manyhands_core::internal::inspect::printable;
+use manyhands_core::internal::inspect::{printable, time_text};
 use manyhands_proto::v1;
 use serde::Serialize;
 
-use super::units::{Row, time};
+use super::units::Row;
 use crate::context::Context;
 use crate::operator::GridArgs;
 use crate::parse::parse_value;
@@ -95,7 +95,7 @@ fn print_attempt(terminal: Terminal, attempt: &v1::Attempt) -> Result<(), Failur
     let cost = usage.map_or_else(String::new, |it| {
         format!(
             " after {} of CPU time, with {}",
-            time(Some(it.cpu_ms), false),
+            time_text(Some(it.cpu_ms), false),
             Size(it.memory_peak_bytes)
         )
     });

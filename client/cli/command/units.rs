@@ -7,8 +7,8 @@ use manyhands::session::Session;
 use manyhands_console::failure::Failure;
 use manyhands_proto::v1;
 
+pub(super) use self::output::Row;
 use self::output::{CsvWriter, JsonWriter, print_table};
-pub(super) use self::output::{Row, time};
 use crate::context::Context;
 use crate::operator::GridArgs;
 use crate::parse::parse_value;

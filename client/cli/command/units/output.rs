@@ -5,8 +5,7 @@ use std::io::{self, BufWriter, Stdout, Write as _};
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::{Terminal, escape_json, plain};
 use manyhands_core::base::size::Size;
-use manyhands_core::base::time::Span;
-use manyhands_core::internal::inspect::{last_line, printable};
+use manyhands_core::internal::inspect::{last_line, printable, time_text};
 use manyhands_core::job::output_layout::guard_formulas;
 use manyhands_proto::v1;
 use serde::{Serialize, Serializer};
@@ -165,12 +164,6 @@ impl CsvWriter {
     }
 }
 
-/// A time, or nothing if it is unknown.
-pub(crate) fn time(ms: Option<u64>, is_partial: bool) -> String {
-    let prefix = if is_partial { "≥ " } else { "" };
-    ms.map(|it| format!("{prefix}{}", Span(it))).unwrap_or_default()
-}
-
 fn shorten(text: &str, chars_max: usize) -> String {
     let mut short: String = plain(&text.replace('\t', " ")).chars().take(chars_max).collect();
     short.extend((text.chars().count() > chars_max).then_some('…'));
@@ -214,8 +207,8 @@ fn cells(unit: &v1::UnitRecord, parameters: usize) -> Vec<String> {
         plain(&unit.state),
         if unit.is_reused { "reused".to_owned() } else { unit.attempts.to_string() },
         shorten(&hosts, VALUE_CHARS_MAX),
-        time(unit.wait_ms, false),
-        time(unit.cpu_ms, unit.is_partial),
+        time_text(unit.wait_ms, false),
+        time_text(unit.cpu_ms, unit.is_partial),
         size(unit.memory_bytes),
         size(unit.output_bytes),
         shorten(message.trim_start_matches("the program "), MESSAGE_CHARS_MAX),

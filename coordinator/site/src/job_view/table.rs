@@ -1,8 +1,7 @@
 //! The table of units.
 
 use manyhands_core::base::size::Size;
-use manyhands_core::base::time::Span;
-use manyhands_core::internal::inspect::{last_line, printable};
+use manyhands_core::internal::inspect::{last_line, printable, time_text};
 use manyhands_proto::v1;
 use maud::{Markup, html};
 
@@ -36,18 +35,12 @@ pub(crate) fn units(view: View<'_>, list: &v1::UnitList, shows_details: bool) ->
         } }
         td.brief.bad[unit.state == "failed"] { (view.state(&unit.state)) }
         @if shows_details {
-            td.brief { (time(unit.cpu_ms, unit.is_partial)) }
+            td.brief { (time_text(unit.cpu_ms, unit.is_partial)) }
             td.brief { (size(unit.memory_bytes)) }
         }
         td { (outcome(view, unit, shows_details)) }
     } } };
     scrolling_table(view.t("Units"), &titles, &rows)
-}
-
-/// A time, or nothing if it is unknown.
-pub(crate) fn time(ms: Option<u64>, is_partial: bool) -> String {
-    let prefix = if is_partial { "≥ " } else { "" };
-    ms.map(|it| format!("{prefix}{}", Span(it))).unwrap_or_default()
 }
 
 pub(crate) fn size(bytes: Option<u64>) -> String {

@@ -113,6 +113,13 @@ pub struct Figures {
     pub ended_at: Option<Timestamp>,
 }
 
+/// One of the times of [`Figures`] for a table, or nothing if it is unknown.
+#[must_use]
+pub fn time_text(ms: Option<u64>, is_partial: bool) -> String {
+    let prefix = if is_partial { "≥ " } else { "" };
+    ms.map(|it| format!("{prefix}{}", Span(it))).unwrap_or_default()
+}
+
 /// One host's attempt at a unit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Attempt<'a> {

@@ -7,6 +7,7 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::UnitId;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::internal::access::rules;
+use manyhands_core::internal::inspect::time_text;
 use manyhands_core::store::Store as _;
 use manyhands_core::unit::WorkUnit;
 use manyhands_core::unit::replica::Output;
@@ -20,7 +21,7 @@ use super::access::Access;
 use super::inspection::inspector;
 use crate::content::image_type;
 use crate::job_view::outputs::{self, SHOWN_BYTES_MAX, ShownOutput};
-use crate::job_view::table::{size, time};
+use crate::job_view::table::size;
 use crate::job_view::{View, health};
 use crate::widgets::{date_time, facts, number, sentence, table};
 use crate::{Context, PageResult, download, layout};
@@ -109,10 +110,10 @@ pub(crate) async fn unit(cx: &Context) -> PageResult {
 
 fn costs<'a>(cx: &'a Context, record: &v1::UnitRecord) -> [(&'a str, String); 6] {
     [
-        (cx.t("CPU time"), time(record.cpu_ms, record.is_partial)),
-        (cx.t("Elapsed time"), time(record.wall_ms, record.is_partial)),
+        (cx.t("CPU time"), time_text(record.cpu_ms, record.is_partial)),
+        (cx.t("Elapsed time"), time_text(record.wall_ms, record.is_partial)),
         (cx.t("Memory"), size(record.memory_bytes)),
-        (cx.t("Waiting time"), time(record.wait_ms, false)),
+        (cx.t("Waiting time"), time_text(record.wait_ms, false)),
         (cx.t("Output size"), size(record.output_bytes)),
         (cx.t("Attempts"), number(record.attempts)),
     ]
@@ -123,7 +124,7 @@ fn attempts(cx: &Context, attempts: &[v1::Attempt]) -> Markup {
     let rows = html! { @for attempt in attempts { tr {
         td { bdi { (attempt.nickname) " (" (attempt.host) ")" } }
         td { (date_time(Timestamp(attempt.leased_at_ms))) }
-        td.brief { (time(attempt.usage.map(|it| it.cpu_ms), false)) }
+        td.brief { (time_text(attempt.usage.map(|it| it.cpu_ms), false)) }
         td.brief { (size(attempt.usage.map(|it| it.memory_peak_bytes))) }
         td lang="en" {
             @if attempt.message.is_empty() && attempt.logs.is_none() { (attempt.outcome) }
