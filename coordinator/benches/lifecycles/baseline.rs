@@ -110,6 +110,7 @@ fn replica(index: u32, number: u16, is_reported: bool) -> Replica {
         leased_at: NOW,
         reported_at: is_reported.then_some(NOW),
         logs: None,
+        usage_at_limit: None,
         resumed_from: None,
         checkpoint: None,
         sealed: None,

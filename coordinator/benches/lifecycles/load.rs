@@ -163,14 +163,14 @@ async fn host(number: usize, channel: Channel, run: Arc<Run>) {
     let mut leases = stream.wait_for_leases(false, &run.is_over).await.unwrap();
     // Until the coordinator knows the job's run time, it grants fewer leases than requested.
     while leases.len() < run.replicas as usize / 4 {
-        stream.round(run.replicas, stream.successes(leases)).await;
+        stream.round(run.replicas, stream.reports(leases)).await;
         leases = stream.wait_for_leases(true, &run.is_over).await.unwrap();
     }
     run.start.wait().await;
     while !run.is_over.load(Ordering::Relaxed) {
         let next_due = run.pace.lock().unwrap().as_mut().map_or_else(Instant::now, Pace::next_due);
         tokio::time::sleep_until(next_due.into()).await;
-        stream.round(run.replicas, stream.successes(leases)).await;
+        stream.round(run.replicas, stream.reports(leases)).await;
         let Some(more) = stream.wait_for_leases(true, &run.is_over).await else { return };
         run.latencies.lock().unwrap().push(next_due.elapsed());
         leases = more;
@@ -186,10 +186,15 @@ pub(crate) struct Hosts {
 impl Hosts {
     /// Connects `count` hosts, each of which requests `replicas` leases per message.
     pub(crate) async fn connect(grid: &Grid, count: usize, replicas: u32) -> Self {
+        Self::reporting(grid, count, replicas, plain_success).await
+    }
+
+    /// Like [`connect`](Self::connect), with the function that makes up each report.
+    pub(crate) async fn reporting(grid: &Grid, count: usize, replicas: u32, run: Program) -> Self {
         let mut hosts = Self { is_over: Arc::default(), tasks: JoinSet::new() };
         let channel = grid.channel().await;
         for number in 0..count {
-            let stream = Stream::attach(number, channel.clone()).await;
+            let stream = Stream { program: run, ..Stream::attach(number, channel.clone()).await };
             hosts.tasks.spawn(stream.work(replicas, Arc::clone(&hosts.is_over)));
         }
         hosts
@@ -201,11 +206,15 @@ impl Hosts {
     }
 }
 
+/// Makes up a replica's report.
+type Program = fn(v1::ReplicaId) -> v1::Report;
+
 /// A host's stream.
 pub(crate) struct Stream {
     sender: mpsc::Sender<v1::WorkerMessage>,
     receiver: Streaming<v1::CoordinatorMessage>,
     identity: Identity,
+    program: Program,
     /// The manifest digest of each job.
     manifests: BTreeMap<u64, Digest>,
 }
@@ -220,8 +229,8 @@ impl Stream {
         let stream = as_host(number, ReceiverStream::new(messages));
         send(&sender, Out::Hello(v1::Hello::default())).await;
         let receiver = work.attach(stream).await.unwrap().into_inner();
-        let mut stream =
-            Self { sender, receiver, identity: identity(number), manifests: BTreeMap::new() };
+        let (identity, manifests) = (identity(number), BTreeMap::new());
+        let mut stream = Self { sender, receiver, identity, program: plain_success, manifests };
         assert!(matches!(stream.next().await, Some(In::Welcome(_))));
         stream
     }
@@ -232,7 +241,7 @@ impl Stream {
             let has_reported = !reports.is_empty();
             self.round(replicas, reports).await;
             let Some(leases) = self.wait_for_leases(has_reported, &is_over).await else { return };
-            reports = self.successes(leases);
+            reports = self.reports(leases);
         }
     }
 
@@ -242,7 +251,7 @@ impl Stream {
         self.round(1, Vec::new()).await;
         let leases = self.wait_for_leases(false, &AtomicBool::new(false)).await.unwrap();
         let elapsed = started.elapsed();
-        self.round(0, self.successes(leases)).await;
+        self.round(0, self.reports(leases)).await;
         while !matches!(self.next().await.unwrap(), In::Acknowledged(_)) {}
         elapsed
     }
@@ -251,15 +260,15 @@ impl Stream {
         self.receiver.message().await.unwrap().and_then(|message| message.message)
     }
 
-    /// Builds a success report for each lease.
-    fn successes(&self, leases: Vec<v1::Lease>) -> Vec<v1::Report> {
+    /// Builds a report for each lease.
+    fn reports(&self, leases: Vec<v1::Lease>) -> Vec<v1::Report> {
         let reports = leases.into_iter().map(|lease| {
             let replica = lease.replica.unwrap();
             let inputs = lease.inputs_digest[..].try_into();
-            stated_success(
-                replica,
-                &question(self.manifests[&replica.job], inputs.ok().map(Digest)),
-            )
+            let question = question(self.manifests[&replica.job], inputs.ok().map(Digest));
+            let mut report = (self.program)(replica);
+            statement::attach(&mut report, &question).unwrap();
+            report
         });
         reports.collect()
     }
@@ -311,8 +320,6 @@ async fn send(sender: &mpsc::Sender<v1::WorkerMessage>, message: Out) {
     sender.send(v1::WorkerMessage { message: Some(message) }).await.unwrap();
 }
 
-fn stated_success(replica: v1::ReplicaId, manifest: &Digest) -> v1::Report {
-    let mut report = success(replica, &replica.unit.to_le_bytes());
-    statement::attach(&mut report, manifest).unwrap();
-    report
+fn plain_success(replica: v1::ReplicaId) -> v1::Report {
+    success(replica, &replica.unit.to_le_bytes())
 }

@@ -16,6 +16,8 @@ mod baseline;
 mod connections;
 mod departed;
 mod grid;
+#[cfg(unix)]
+mod inspection;
 mod load;
 mod memory;
 mod postgres;
@@ -53,6 +55,10 @@ fn main() {
     }
     if std::env::args().any(|argument| argument == "site") {
         return runtime().block_on(Box::pin(site::measure()));
+    }
+    #[cfg(unix)]
+    if std::env::args().any(|argument| argument == "inspection") {
+        return inspection::measure();
     }
     if std::env::args().any(|argument| argument == "workflows") {
         return runtime().block_on(Box::pin(workflows::measure()));
