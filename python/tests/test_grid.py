@@ -72,6 +72,13 @@ def test_map_gives_results_in_order(grid: Grid) -> None:
     assert list(grid.map(square, range(5), chunksize=3)) == [0, 1, 4, 9, 16]
 
 
+def test_units_of_a_map_or_a_call_are_a_table(grid: Grid) -> None:
+    results, call = grid.map(square, range(5), chunksize=3), grid.submit(square, 2)
+    assert (len(list(results)), call.result()) == (5, 4)
+    assert list(grid.units(results)["state"]) == ["done", "done"]
+    assert (grid.units(call)["memory_bytes"] > 1 << 20).all()
+
+
 def test_frame_returns_a_table(grid: Grid) -> None:
     assert grid.frame(square, iter([2, 3])).to_dict("list") == {"number": [2, 3], "result": [4, 9]}
     points = grid.frame(lambda x, scale: Point(x * scale), [1, 2], [10, 20])

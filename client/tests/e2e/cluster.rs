@@ -15,9 +15,14 @@ use manyhands_test_support::servers::{new_bucket, new_database, psql, variable};
 
 use self::nodes::{Cluster, NODES, PUBLIC_CLIENT, PUBLIC_FRONT};
 use crate::grid::{Grid, JobNumber};
-use crate::{confidential, inspection};
+use crate::{confidential, inspection, notices};
 
 const PRIVATE_TEXT: &str = "born 1815-12-10 in London\n";
+
+/// The settings for a new database and a new bucket.
+fn new_storage() -> String {
+    format!("database = '{}'\nblobs.bucket = '{}'", new_database(), new_bucket())
+}
 
 /// Submits a workflow that copies a private input through six generations, as blobs.
 /// The name is also an argument, so that no job reuses the results of another.
@@ -85,17 +90,19 @@ fn jobs_finish_through_a_rolling_restart() {
 #[test]
 #[ignore = "needs servers: run deploy/cluster/check.sh"]
 fn confidential_workflow_shows_nothing_to_outsiders() {
-    let (database, bucket) = (new_database(), new_bucket());
-    let storage = format!("database = '{database}'\nblobs.bucket = '{bucket}'");
-    confidential::run_workflow_and_search_for_marker(&storage);
+    confidential::run_workflow_and_search_for_marker(&new_storage());
 }
 
 #[test]
 #[ignore = "needs servers: run deploy/cluster/check.sh"]
 fn records_and_logs_survive_a_crash() {
-    let (database, bucket) = (new_database(), new_bucket());
-    let storage = format!("database = '{database}'\nblobs.bucket = '{bucket}'");
-    inspection::records_and_logs_survive_a_crash(&storage);
+    inspection::records_and_logs_survive_a_crash(&new_storage());
+}
+
+#[test]
+#[ignore = "needs servers: run deploy/cluster/check.sh"]
+fn notices_are_retried_after_a_crash() {
+    notices::notices_are_retried_after_a_crash(&new_storage());
 }
 
 #[test]

@@ -15,12 +15,12 @@ struct Webhook {
 
 impl Webhook {
     /// Also starts a grid that may use the webhook.
-    fn with_grid(settings: &str) -> (Self, Grid) {
+    fn with_grid(storage: &str, settings: &str) -> (Self, Grid) {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         listener.set_nonblocking(true).unwrap();
         let url = format!("http://{}/lab", listener.local_addr().unwrap());
-        let grid = Grid::start_with(&format!("[notices]\nwebhooks = [{url:?}]\n{settings}"));
-        (Self { listener, url }, grid)
+        let config = format!("{storage}\n[notices]\nwebhooks = [{url:?}]\n{settings}");
+        (Self { listener, url }, Grid::start_with(&config))
     }
 
     /// Answers the next request with `status`, and returns its text.
@@ -47,8 +47,13 @@ fn destinations(grid: &Grid) -> Value {
 }
 
 #[test]
-fn notices_of_a_stall_and_the_end_are_retried_after_a_crash() {
-    let (webhook, mut grid) = Webhook::with_grid("stall = '1 s'\ninterval = '1 s'");
+fn notices_are_retried_after_a_crash_on_sqlite() {
+    notices_are_retried_after_a_crash("");
+}
+
+/// Also runs on PostgreSQL.
+pub(crate) fn notices_are_retried_after_a_crash(storage: &str) {
+    let (webhook, mut grid) = Webhook::with_grid(storage, "stall = '1 s'\ninterval = '1 s'");
     let job_file = grid.mersenne(13).display().to_string();
     grid.ok(&["submit", &job_file, "--notify", &webhook.url]);
     let stalled = webhook.answer(&grid, 200);
@@ -65,7 +70,7 @@ fn notices_of_a_stall_and_the_end_are_retried_after_a_crash() {
 
 #[test]
 fn notice_of_a_confidential_job_has_only_its_number() {
-    let (webhook, grid) = Webhook::with_grid("");
+    let (webhook, grid) = Webhook::with_grid("", "");
     grid.invite(&["--group", "lab"]);
     grid.submit(&grid.dice(1, "confidential = true\nhosts = 'lab'"));
     grid.ok(&["notify", "1", &webhook.url]);
