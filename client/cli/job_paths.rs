@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use manyhands::workflow;
-use manyhands_core::internal::inspect::shell_word;
+use manyhands_os::internal::for_user;
 use manyhands_os::{disk, user_cache};
 use manyhands_proto::v1;
 
@@ -34,7 +34,7 @@ pub(crate) fn get(job: &v1::Job) -> Option<PathBuf> {
 pub(crate) fn word(file: Option<&Path>) -> String {
     let Some(file) = file else { return "JOB.toml".to_owned() };
     let folder = std::env::current_dir().unwrap_or_default();
-    shell_word(&file.strip_prefix(folder).unwrap_or(file).to_string_lossy())
+    for_user(file.strip_prefix(folder).unwrap_or(file).display())
 }
 
 fn key(job: &v1::Job) -> Key {

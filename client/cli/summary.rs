@@ -37,7 +37,7 @@ pub(crate) fn lines(
     let file = job_paths::word(job_paths::get(job).as_deref());
     let mut lines = Vec::new();
     for group in summary.failures.iter().take(groups_max) {
-        lines.extend(failure(terminal, group, &file));
+        lines.push(failure(terminal, group, &file));
     }
     if let Some(more @ 1..) = summary.failures.len().checked_sub(groups_max) {
         let causes = counted(more, "more cause");
@@ -45,12 +45,13 @@ pub(crate) fn lines(
     }
     for usage in &summary.stages {
         let stage = if usage.stage.is_empty() { String::new() } else { plain(&usage.stage) + ": " };
-        lines.extend(warning(usage).into_iter().chain(costs(usage)).map(|it| stage.clone() + &it));
+        let blocks = warning(terminal, usage).into_iter().chain(costs(usage));
+        lines.extend(blocks.map(|it| stage.clone() + &it));
     }
     lines
 }
 
-fn failure(terminal: Terminal, group: &v1::FailureGroup, file: &str) -> Vec<String> {
+fn failure(terminal: Terminal, group: &v1::FailureGroup, file: &str) -> String {
     let v1::FailureGroup { job, stage, count, examples, .. } = group;
     let place = if stage.is_empty() { String::new() } else { format!(" in {}", plain(stage)) };
     let head = Style::Bad.paint(&format!("{} failed{place}:", counted(count, "unit")), terminal);
@@ -70,31 +71,33 @@ fn failure(terminal: Terminal, group: &v1::FailureGroup, file: &str) -> Vec<Stri
         ("repeat", command(format!("manyhands check {file} "), &group.check_options)),
         ("retry", command(format!("manyhands retry {job} "), &group.retry_options)),
     ];
-    let field = |(label, text): (&str, String)| {
-        format!("  {} {}", Style::Faint.paint(&format!("{label:<7}"), terminal), plain(&text))
-    };
-    let fields = fields.into_iter().filter(|(_, text)| !text.is_empty()).map(field);
-    [format!("{head} {}", plain(&group.headline))].into_iter().chain(fields).collect()
+    block(terminal, format!("{head} {}", plain(&group.headline)), &fields)
 }
 
-fn warning(usage: &v1::StageUsage) -> Option<String> {
-    let v1::StageUsage { job, units_with_logs, log_unit, log_line, .. } = usage;
-    (*units_with_logs > 0).then(|| {
-        format!(
-            "{} wrote to standard error; `manyhands logs {job}/{log_unit}` ends with: {}",
-            counted(units_with_logs, "done unit"),
-            plain(log_line)
-        )
+/// A heading, and an indented line for each field that has a value.
+fn block(terminal: Terminal, heading: String, fields: &[(&str, String)]) -> String {
+    fields.iter().filter(|(_, text)| !text.is_empty()).fold(heading, |lines, (label, text)| {
+        let label = Style::Faint.paint(&format!("{label:<7}"), terminal);
+        format!("{lines}\n  {label} {}", plain(text))
     })
+}
+
+fn warning(terminal: Terminal, usage: &v1::StageUsage) -> Option<String> {
+    let v1::StageUsage { job, units_with_logs, log_unit, log_line, .. } = usage;
+    let heading = format!("{} wrote to standard error", counted(units_with_logs, "done unit"));
+    let fields = [("said", log_line.clone()), ("log", format!("manyhands logs {job}/{log_unit}"))];
+    (*units_with_logs > 0).then(|| block(terminal, heading, &fields))
 }
 
 fn costs(usage: &v1::StageUsage) -> Option<String> {
     let (cpu, memory) = usage.cpu_ms.as_ref().zip(usage.memory_bytes.as_ref())?;
     let partial = if usage.is_partial { " since a checkpoint" } else { "" };
     let used = format!(
-        "a unit used up to {} of CPU time{partial} and {} of memory",
+        "a unit used up to {} of CPU time{partial} and {} of memory\n  \
+         all attempts together used {} of CPU time",
         Span(cpu.max),
-        Size(memory.max)
+        Size(memory.max),
+        Span(usage.cpu_ms_total)
     );
     let fits = [
         memory.fit.map(|it| format!("memory = \"{}\"", exact_size(it))),

@@ -5,7 +5,7 @@ use manyhands_console::failure::Failure;
 use manyhands_console::terminal::{Style, Terminal, plain, plain_lines};
 use manyhands_core::base::id::UnitId;
 use manyhands_core::base::size::Size;
-use manyhands_core::internal::inspect::{printable, time_text};
+use manyhands_core::internal::inspect::{printable, split_error, time_text};
 use manyhands_proto::v1;
 use serde::Serialize;
 
@@ -53,8 +53,7 @@ impl Logs {
         }
         let values = details.parameters.iter().zip(&record.values);
         let values: String = values.map(|(name, value)| format!(" {name}={value}")).collect();
-        let (error, quoted) =
-            record.error.split_once("; standard error:\n").unwrap_or((&record.error, ""));
+        let (error, quoted) = split_error(&record.error);
         // A trap's call stack follows the quoted log.
         let is_logged = |text| record.logs.as_ref().is_none_or(|it| it.stderr.contains(text));
         let stack = quoted.rfind("; in ").map(|at| &quoted[at..]).filter(|it| !is_logged(*it));

@@ -12,8 +12,8 @@ use manyhands::{download, fetch, receipt, workflow};
 use manyhands_console::failure::Failure;
 use manyhands_console::{clock, listing};
 use manyhands_core::base::size::Size;
-use manyhands_core::internal::inspect::shell_word;
 use manyhands_core::unit::results::is_kept;
+use manyhands_os::internal::for_user;
 use manyhands_os::{advice, disk};
 use manyhands_proto::convert::canonical_outputs;
 use manyhands_proto::v1;
@@ -114,8 +114,7 @@ async fn gather(session: &Session, job: &v1::Job) -> Result<Report, Failure> {
     let (summary, (stages, receipts)) =
         tokio::try_join!(summarise, Box::pin(provenance(session, job)))?;
     // A report is passed on, so it has no path of this machine.
-    let file =
-        job_paths::get(job).and_then(|it| Some(shell_word(&it.file_name()?.to_string_lossy())));
+    let file = job_paths::get(job).and_then(|it| Some(for_user(it.file_name()?.display())));
     let job = workflow::total(job);
     Ok(Report {
         state: listing::state(&job).to_owned(),

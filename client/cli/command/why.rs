@@ -5,7 +5,7 @@ use manyhands::session::Session;
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::plain;
 use manyhands_core::base::id::UnitId;
-use manyhands_core::internal::inspect::{last_line, printable};
+use manyhands_core::internal::inspect::{last_line, printable, printable_error};
 use manyhands_core::query::Subject;
 use manyhands_proto::v1;
 
@@ -54,7 +54,7 @@ impl Why {
         if self.json {
             return context.terminal.json(&serde_json::json!({ "explanation": reply.sentence }));
         }
-        context.terminal.line(&reply.sentence)?;
+        context.terminal.line(&printable_error(&reply.sentence))?;
         if let Subject::Unit(unit) = subject {
             note_logs(context, &session, unit, &reply.sentence).await;
         }

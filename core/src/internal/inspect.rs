@@ -20,10 +20,10 @@ pub use self::distribution::Distribution;
 pub use self::failures::FailureGroup;
 pub use self::numbers::numbers;
 pub use self::parameter::{Parameter, number};
-pub use self::printable::{printable, printable_error};
+pub use self::printable::{printable, printable_error, split_error};
 pub use self::record::{Attempt, Figures, Stage, UnitStatus, time_text};
 pub use self::selection::{Condition, Ranking, Selection, SelectionError, SortKey, spread};
-pub use self::summary::{StageUsage, Summary, SummaryBuilder, shell_word};
+pub use self::summary::{StageUsage, Summary, SummaryBuilder};
 pub use self::timeline::{Activity, Timeline};
 
 #[cfg(test)]

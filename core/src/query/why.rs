@@ -264,7 +264,7 @@ fn explain_open(
     Ok(match unit.ready_at {
         None => {
             let hosts: Vec<HostId> = unit.leased().map(|replica| replica.host).collect();
-            format!("unit {id} is running on {}", listed("host", &hosts))
+            format!("unit {id} is in progress on {}", listed("host", &hosts))
         }
         Some(at) if at > now => {
             let cause = unit.replicas.iter().rev().find_map(loss_reason);

@@ -107,7 +107,7 @@ fn why_explains_each_state_of_a_unit() {
         has asked for it yet";
     assert_why(&grid, Subject::Unit(unit), expected);
     let second = grid.lease_one(other).replica;
-    assert_why(&grid, Subject::Unit(unit), "unit 1/0 is running on hosts 1 and 2");
+    assert_why(&grid, Subject::Unit(unit), "unit 1/0 is in progress on hosts 1 and 2");
     grid.report(other, second, host_error("disk full"));
     let why = grid.why(Subject::Unit(unit));
     assert!(

@@ -2,6 +2,9 @@
 
 use crate::base::text::is_control;
 
+/// What precedes the log in a unit's error.
+const QUOTE: &str = "; standard error:";
+
 /// A text without colour codes and other control characters. Of a line that was redrawn after a
 /// carriage return, the last version stays.
 #[must_use]
@@ -20,10 +23,17 @@ pub fn printable(text: &str) -> String {
 /// A unit's error, made [`printable`]. The log that it may quote starts on a line of its own.
 #[must_use]
 pub fn printable_error(error: &str) -> String {
-    match error.split_once("; standard error: ") {
-        Some((what, log)) => printable(&format!("{what}; standard error:\n{log}")),
-        None => printable(error),
+    match split_error(error) {
+        (what, "") => printable(what),
+        (what, log) => printable(&format!("{what}{QUOTE}\n{log}")),
     }
+}
+
+/// Splits a unit's error into what happened and the log that it quotes, which may be empty.
+#[must_use]
+pub fn split_error(error: &str) -> (&str, &str) {
+    let (what, log) = error.split_once(QUOTE).unwrap_or((error, ""));
+    (what, log.strip_prefix([' ', '\n']).unwrap_or(log))
 }
 
 #[cfg(test)]

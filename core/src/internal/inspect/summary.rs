@@ -169,8 +169,7 @@ impl FailureGroup {
 }
 
 /// Quotes a word for a POSIX shell, if it needs that.
-#[must_use]
-pub fn shell_word(word: &str) -> String {
+fn shell_word(word: &str) -> String {
     match word.chars().all(|it| it.is_alphanumeric() || "-_./".contains(it)) {
         true => word.to_owned(),
         false => format!("'{}'", word.replace('\'', r"'\''")),

@@ -7,7 +7,7 @@ use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::UnitId;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::internal::access::rules;
-use manyhands_core::internal::inspect::time_text;
+use manyhands_core::internal::inspect::{split_error, time_text};
 use manyhands_core::store::Store as _;
 use manyhands_core::unit::WorkUnit;
 use manyhands_core::unit::replica::Output;
@@ -86,7 +86,7 @@ pub(crate) async fn unit(cx: &Context) -> PageResult {
     rows.extend(costs(cx, &record).into_iter().filter(|it| may_inspect && !it.1.is_empty()));
     let mut explanation = html! {};
     if may_inspect && !record.error.is_empty() {
-        let error = record.error.split("; standard error:").next().unwrap_or_default();
+        let (error, _) = split_error(&record.error);
         explanation = html! { p role="alert" lang="en" { (error) } };
     } else if cx.may(rules::INSPECT_JOB_ON_SITE) {
         let subject = About::Unit(v1::UnitRef { job: job.id.0, unit: id.index });
