@@ -7,12 +7,16 @@ use serde_json::{Value, json};
 use crate::grid::{Grid, JobNumber};
 use crate::process::{stderr, stdout};
 
-/// Runs 12 units: three each that succeed, warn, exit with 1 and trap.
-fn compute(grid: &mut Grid, keys: &str) -> String {
+fn set_up(grid: &mut Grid) {
     grid.add_worker("ada", "ada", "");
     grid.add_worker("grace", "grace", "");
     let module = wat::parse_str(include_str!("talkative.wat")).unwrap();
     fs::write(grid.path("talkative.wasm"), module).unwrap();
+}
+
+/// Runs 12 units: three each that succeed, warn, exit with 1 and trap.
+fn compute(grid: &mut Grid, keys: &str) -> String {
+    set_up(grid);
     grid.submit_text(&format!(
         "name = 'talkative'\nmodule = 'talkative.wasm'\nargs = ['{{mode}}', '{{n}}']\n{keys}\n\
          [[axis]]\nname = 'mode'\nvalues = ['ok', 'warn', 'exit', 'trap']\n\
@@ -128,4 +132,21 @@ fn log_limit_of_zero_keeps_no_logs() {
     let mut grid = Grid::start();
     compute(&mut grid, "limits.log = '0 B'");
     assert!(units(&grid, &[]).iter().all(|it| it["stderr"].is_null() && it["stdout"].is_null()));
+}
+
+#[test]
+fn unit_stopped_at_its_cpu_limit_has_logs_and_figures() {
+    let mut grid = Grid::start();
+    set_up(&mut grid);
+    grid.submit_text(
+        "name = 'endless'\nmodule = 'talkative.wasm'\nargs = ['loop']\nlimits.cpu = '1 s'\n",
+    );
+    let watched = grid.fails(1, &["watch", "1"]);
+    assert!(watched.contains("out of CPU time") && watched.contains("tolerance not"), "{watched}");
+    grid.crash_coordinator();
+    let unit = &units(&grid, &[])[0];
+    assert!(unit["cpu_ms"].as_u64().unwrap() >= 1_000 && unit["wall_ms"].is_u64(), "{unit}");
+    assert_eq!(unit["memory_bytes"], 3 << 16, "{unit}");
+    assert!(unit["stderr"].as_str().unwrap().contains("tolerance not reached"), "{unit}");
+    assert!(unit["stdout"].as_str().unwrap().contains("cannot read the table"), "{unit}");
 }

@@ -1,6 +1,6 @@
 ;; The first letter of the first argument selects what it does: warn on standard error, explain a
-;; failure on standard output and exit with 1, or trap. Unless it fails, it prints its second
-;; argument, which has one character.
+;; failure on standard output and exit with 1, trap, or write to both streams and loop for ever.
+;; Unless it fails, it prints its second argument, which has one character.
 (module
   (import "wasi_snapshot_preview1" "args_get" (func $args_get (param i32 i32) (result i32)))
   (import "wasi_snapshot_preview1" "fd_write"
@@ -22,4 +22,9 @@
     (if (i32.eq (local.get $mode) (i32.const 101))
       (then (call $write (i32.const 1) (i32.const 3072) (i32.const 22))
         (call $proc_exit (i32.const 1))))
+    (if (i32.eq (local.get $mode) (i32.const 108))
+      (then (call $write (i32.const 2) (i32.const 2048) (i32.const 30))
+        (call $write (i32.const 1) (i32.const 3072) (i32.const 22))
+        (drop (memory.grow (i32.const 2)))
+        (loop (br 0))))
     (call $write (i32.const 1) (i32.load (i32.const 8)) (i32.const 1))))

@@ -40,6 +40,8 @@ pub struct Replica {
     pub reported_at: Option<Timestamp>,
     /// What it printed. Boxed, because few replicas have any.
     pub logs: Option<Box<Logs>>,
+    /// What it had used when it reached a [machine-dependent limit](crate::job::machine_limit).
+    pub usage_at_limit: Option<Box<Usage>>,
     /// The checkpoint from which it started. Boxed, because few replicas have one.
     pub resumed_from: Option<Box<CheckpointRef>>,
     /// The furthest checkpoint of its chain that is known to the coordinator.

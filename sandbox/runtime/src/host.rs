@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use manyhands_core::base::limits::OUTPUTS_MAX;
@@ -13,6 +14,7 @@ use crate::diagnostics::Diagnostics;
 use crate::failure::{HostError, HostErrorKind, Limit};
 use crate::files::{Files, NodeId};
 use crate::log::Log;
+use crate::monitor::Monitor;
 use crate::outcome::Output;
 use crate::preview::Preview;
 use crate::random::Random;
@@ -71,6 +73,8 @@ pub(crate) struct HostState {
     pub(crate) has_seen_time: bool,
     /// `None` unless the run collects diagnostics. Not in checkpoints.
     pub(crate) diagnostics: Option<Diagnostics>,
+    /// Gets a copy of what the guest prints. Not in checkpoints.
+    pub(crate) monitor: Arc<Monitor>,
 }
 
 impl HostState {
@@ -95,6 +99,7 @@ impl HostState {
             hit_memory_limit: false,
             has_seen_time: false,
             diagnostics: None,
+            monitor: Arc::default(),
             descriptors: Descriptors::new(),
             clock_start_ns: clock_ns,
             clock_ns,
@@ -107,6 +112,11 @@ impl HostState {
             stdin: unit.stdin,
             limits: unit.limits,
         })
+    }
+
+    /// Like [`new`](Self::new), with a monitor that other threads have.
+    pub(crate) fn monitored(unit: Unit, monitor: Arc<Monitor>) -> Result<Self, HostError> {
+        Ok(Self { monitor, ..Self::new(unit)? })
     }
 
     /// Advances the clock by one tick, and returns the new time.
@@ -130,7 +140,13 @@ impl HostState {
         }
         self.files.charge(before, after)?;
         self.stdout.extend_from_slice(bytes);
+        self.monitor.lock().stdout.write(bytes);
         Ok(())
+    }
+
+    pub(crate) fn write_stderr(&mut self, bytes: &[u8]) {
+        self.log.write(bytes);
+        self.monitor.lock().stderr.write(bytes);
     }
 
     /// Frees `node` if it is unlinked and no descriptor refers to it.
@@ -203,6 +219,7 @@ impl HostState {
         self.random.restore(decoder)?;
         self.progress_ppm = decoder.u32()?;
         self.log.restore(decoder)?;
+        self.monitor.lock().stderr.write(self.log.text().as_bytes());
         let stdout = decoder.bytes(self.limits.output_bytes)?;
         self.write_stdout(&stdout)
             .map_err(|_limit| malformed("the saved standard output is too long"))?;

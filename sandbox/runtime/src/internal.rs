@@ -15,3 +15,13 @@ impl Unit {
         &mut self.furniture
     }
 }
+
+#[cfg(not(target_family = "wasm"))]
+impl crate::Requests {
+    /// The report of the run, if it were stopped now at its limit of CPU time. It has the logs and
+    /// the memory so far, but no times.
+    #[must_use]
+    pub fn timeout_report(&self) -> crate::RunReport {
+        self.monitor.timeout_report()
+    }
+}

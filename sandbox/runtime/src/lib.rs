@@ -24,6 +24,7 @@ pub mod guest;
 mod host;
 pub mod internal;
 mod log;
+mod monitor;
 #[cfg(not(target_family = "wasm"))]
 mod native;
 mod outcome;

@@ -14,7 +14,7 @@ use std::io::{self, BufReader, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::process::{self, ExitCode};
-use std::sync::{Arc, mpsc};
+use std::sync::{Arc, Mutex, PoisonError, mpsc};
 use std::thread;
 use std::time::Duration;
 
@@ -56,7 +56,7 @@ fn serve() -> io::Result<()> {
     // These are raw files, because `Stdout` is line-buffered.
     let system::ChildPipes { request_pipe, reply_pipe, mut control_pipe } = system::open_pipes()?;
     let mut request_pipe = BufReader::new(request_pipe);
-    let reply_pipe = Arc::new(reply_pipe);
+    let reply_pipe = ReplyPipe(Arc::new(Mutex::new(reply_pipe)));
     let confinement = match next_request(&mut request_pipe)? {
         Some(SlotRequest::Setup(setup)) => {
             if setup.lowest_priority {
@@ -80,14 +80,26 @@ fn serve() -> io::Result<()> {
     let narrowed_paths = Some(confinement.narrowed.clone());
     let runner = Runner { sandbox, loaded, cache, narrowed_paths, runs_guests };
     let startup = Startup { ready, narrowed };
-    start_guest_thread(runner, startup, request_pipe, Arc::clone(&channel), reply_pipe)?;
+    start_guest_thread(runner, startup, request_pipe, Arc::clone(&channel), reply_pipe.clone())?;
     // An escaped guest controls all threads, so each must give up write access to compiled code.
     // This thread never needs it, and the guest thread gives it up before its first guest.
     isolation::narrow(&confinement.narrowed)?;
     narrowed_tx.send(()).map_err(io::Error::other)?;
-    channel.listen(&mut control_pipe)?;
+    if let Some(report) = channel.listen(&mut control_pipe)? {
+        reply_pipe.send(&wire::from_report(report))?;
+    }
     // Exit without waiting for a running guest.
     process::exit(0)
+}
+
+/// The pipe to the worker. Both threads write to it.
+#[derive(Clone)]
+struct ReplyPipe(Arc<Mutex<File>>);
+
+impl ReplyPipe {
+    fn send(&self, reply: &SlotReplyFrame) -> io::Result<()> {
+        frame::write(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner), reply)
+    }
 }
 
 /// The state that the guest thread needs to finish the handshake.
@@ -103,12 +115,12 @@ fn start_guest_thread(
     startup: Startup,
     mut request_pipe: BufReader<File>,
     channel: Arc<ControlChannel>,
-    reply_pipe: Arc<File>,
+    reply_pipe: ReplyPipe,
 ) -> io::Result<()> {
     let work = move || {
         let result = catch_unwind(AssertUnwindSafe(|| {
             startup.narrowed.recv().map_err(io::Error::other)?;
-            frame::write(&mut &*reply_pipe, &startup.ready)?;
+            reply_pipe.send(&startup.ready)?;
             run_all(runner, &mut request_pipe, &channel, &reply_pipe)
         }));
         if let Ok(Err(error)) = &result {
@@ -125,7 +137,7 @@ fn run_all(
     mut runner: Runner,
     request_pipe: &mut BufReader<File>,
     channel: &ControlChannel,
-    reply_pipe: &Arc<File>,
+    reply_pipe: &ReplyPipe,
 ) -> io::Result<()> {
     while let Some(request) = next_request(request_pipe)? {
         let SlotRequest::Run(run) = request else {
@@ -136,7 +148,7 @@ fn run_all(
         let spec = wire::to_spec(*run).map_err(io::Error::other)?;
         let report = run_one(&mut runner, spec, requests, reply_pipe)
             .unwrap_or_else(RunReport::of_host_error);
-        frame::write(&mut &**reply_pipe, &wire::from_report(report))?;
+        reply_pipe.send(&wire::from_report(report))?;
     }
     Ok(())
 }
@@ -183,7 +195,7 @@ fn run_one(
     runner: &mut Runner,
     spec: RunSpec,
     requests: Arc<Requests>,
-    reply_pipe: &Arc<File>,
+    reply_pipe: &ReplyPipe,
 ) -> Result<RunReport, HostError> {
     let engine_error = |error: io::Error| HostError::new(HostErrorKind::Engine, error);
     if let Some(limits) = spec.compile {
@@ -200,7 +212,7 @@ fn run_one(
         system::limit_memory(u64::MAX).map_err(engine_error)?;
     }
     system::limit_cpu_time(Duration::from_millis(spec.limits.cpu_ms)).map_err(engine_error)?;
-    let reply_pipe = Arc::clone(reply_pipe);
+    let reply_pipe = reply_pipe.clone();
     let environment = spec.environment().cloned();
     let mut inputs = runner.cache.read_inputs(&spec.inputs)?;
     inputs.extend(spec.inline_inputs.into_iter().map(|(path, content)| Input::new(&path, content)));
@@ -229,7 +241,7 @@ fn run_one(
         halt: spec.halt,
         on_event: Some(Box::new(move |event| {
             // If the worker has exited, the closed input stops this process.
-            drop(frame::write(&mut &*reply_pipe, &wire::from_event(event)));
+            drop(reply_pipe.send(&wire::from_event(event)));
         })),
     };
     let mut report = run_here(&program, unit, control);

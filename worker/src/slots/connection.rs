@@ -8,7 +8,11 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::SinkExt;
 use manyhands_os::advice;
-use manyhands_proto::internal::{SlotControl, SlotControlFrame, SlotRequest, SlotRequestFrame};
+use manyhands_proto::internal::{
+    SlotControl, SlotControlFrame, SlotReply, SlotRequest, SlotRequestFrame, decode_slot_reply,
+};
+use manyhands_proto::slot::v1;
+use manyhands_sandbox::RunReport;
 use prost::Message;
 use tokio::io::AsyncReadExt;
 use tokio::time::timeout;
@@ -155,6 +159,18 @@ impl Connection {
     pub(super) async fn send_control(&mut self, command: SlotControl) -> io::Result<()> {
         let message = SlotControlFrame { run: self.runs, wish: Some(command) };
         self.control_pipe.send(Bytes::from(message.encode_to_vec())).await
+    }
+
+    /// Tells the latest run that it has timed out, and waits for its report.
+    pub(super) async fn time_out(&mut self) -> Option<RunReport> {
+        process::resume(&self.child);
+        self.send_control(SlotControl::TimeOut(v1::TimeOut {})).await.ok()?;
+        loop {
+            let bytes = self.reply_pipe.next().await?.ok()?;
+            if let SlotReply::Ended(message) = decode_slot_reply(&bytes).ok()? {
+                return wire::to_report(message).ok();
+            }
+        }
     }
 
     /// Kills and reaps the process. Returns its exit status, and a description of the exit that

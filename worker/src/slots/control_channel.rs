@@ -1,4 +1,4 @@
-//! The slot's end of the control channel, which carries checkpoint and drain commands.
+//! The slot's end of the control channel, which carries checkpoint, drain and timeout commands.
 //!
 //! Only the main thread reads it. Commands have a separate pipe so that a run can start and end
 //! without waking that thread, which would take longer than starting a guest. A command can
@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use manyhands_proto::internal::{SlotControl, SlotControlFrame};
 use manyhands_proto::slot::v1;
-use manyhands_sandbox::Requests;
+use manyhands_sandbox::{Requests, RunReport};
 
 use crate::slots::frame;
 
@@ -34,8 +34,9 @@ impl ControlChannel {
         (number == latest.number).then(|| Arc::clone(&latest.requests))
     }
 
-    /// Delivers commands until the worker closes the pipe.
-    pub(super) fn listen(&self, control_pipe: &mut impl Read) -> io::Result<()> {
+    /// Delivers commands until the worker closes the pipe, or a run times out. Returns the report
+    /// of that run.
+    pub(super) fn listen(&self, control_pipe: &mut impl Read) -> io::Result<Option<RunReport>> {
         while let Some(SlotControlFrame { run, wish: command }) = frame::read(control_pipe)? {
             let command =
                 command.ok_or_else(|| io::Error::other("bug: unknown command from worker"))?;
@@ -44,9 +45,10 @@ impl ControlChannel {
             match command {
                 SlotControl::CheckpointNow(v1::CheckpointNow {}) => requests.checkpoint(),
                 SlotControl::Drain(v1::Drain {}) => requests.drain(),
+                SlotControl::TimeOut(v1::TimeOut {}) => return Ok(Some(requests.timeout_report())),
             }
         }
-        Ok(())
+        Ok(None)
     }
 }
 

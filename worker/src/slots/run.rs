@@ -3,7 +3,7 @@
 
 use std::io;
 use std::process::ExitStatus;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::BytesMut;
 use manyhands_proto::internal::{SlotControl, SlotReply, decode_slot_reply};
@@ -113,6 +113,8 @@ struct Meter {
     baseline: Duration,
     /// The CPU time used since `baseline`, as of the last tick.
     used: Duration,
+    /// When `baseline` was read.
+    started_at: Instant,
     limit: Duration,
     /// The limit that applies once the guest starts.
     guest_limit: Duration,
@@ -159,6 +161,7 @@ impl<'a> Run<'a> {
         let meter = Meter {
             baseline: baseline.unwrap_or_default(),
             used: Duration::ZERO,
+            started_at: Instant::now(),
             limit: if only_compiles { guest_limit } else { COMPILE_TIME_MAX },
             guest_limit,
             is_started: only_compiles,
@@ -265,7 +268,7 @@ impl<'a> Run<'a> {
         let now = self.connection.as_ref().and_then(Connection::cpu_time);
         let meter = &mut self.meter;
         meter.baseline = now.unwrap_or(meter.baseline);
-        meter.used = Duration::ZERO;
+        (meter.used, meter.started_at) = (Duration::ZERO, Instant::now());
         meter.limit = meter.guest_limit;
         meter.is_started = true;
         meter.step = step;
@@ -337,12 +340,21 @@ impl<'a> Run<'a> {
     }
 
     async fn on_timeout(&mut self) -> SlotEvent {
-        self.kill_process().await;
-        if self.meter.is_started {
-            return self.final_event(cpu_time_exceeded());
+        if !self.meter.is_started {
+            self.kill_process().await;
+            let message = format!("compiling took more than {} s", COMPILE_TIME_MAX.as_secs());
+            let error = HostError::new(HostErrorKind::Module, message);
+            return self.final_event(Outcome::HostError(error));
         }
-        let message = format!("compiling took more than {} s", COMPILE_TIME_MAX.as_secs());
-        self.final_event(Outcome::HostError(HostError::new(HostErrorKind::Module, message)))
+        let mut report = self.final_report(cpu_time_exceeded());
+        if let Some(connection) = self.connection
+            && let Ok(Some(last)) = timeout(CONTROL_TIMEOUT, connection.time_out()).await
+        {
+            report.usage.memory_bytes_peak = last.usage.memory_bytes_peak;
+            (report.log, report.stdout_tail) = (last.log, last.stdout_tail);
+        }
+        self.kill_process().await;
+        SlotEvent::Ended(report)
     }
 
     async fn kill_process(&mut self) -> (Option<ExitStatus>, String) {
@@ -354,9 +366,14 @@ impl<'a> Run<'a> {
     }
 
     fn final_event(&self, outcome: Outcome) -> SlotEvent {
-        let usage =
-            Usage { cpu_ms: millis(self.meter.used), steps: self.meter.step, ..Usage::default() };
-        SlotEvent::Ended(RunReport { usage, ..wire::empty_report(outcome) })
+        SlotEvent::Ended(self.final_report(outcome))
+    }
+
+    fn final_report(&self, outcome: Outcome) -> RunReport {
+        let Meter { used, started_at, step, .. } = self.meter;
+        let (cpu_ms, wall_ms) = (millis(used), millis(started_at.elapsed()));
+        let usage = Usage { cpu_ms, wall_ms, steps: step, ..Usage::default() };
+        RunReport { usage, ..wire::empty_report(outcome) }
     }
 }
 

@@ -63,6 +63,8 @@ pub(super) struct ReplicaBody {
     stderr: String,
     #[prost(string, tag = "27")]
     stdout: String,
+    #[prost(message, optional, boxed, tag = "28")]
+    usage_at_limit: Option<Box<UsageBody>>,
 }
 
 #[derive(Clone, PartialEq, Oneof)]
@@ -161,6 +163,7 @@ impl From<&Replica> for ReplicaBody {
             reported_after_ms: replica.reported_at.map(|at| at.since(replica.leased_at).0),
             stderr: replica.logs.as_ref().map(|it| it.stderr.clone()).unwrap_or_default(),
             stdout: replica.logs.as_ref().map(|it| it.stdout.clone()).unwrap_or_default(),
+            usage_at_limit: replica.usage_at_limit.as_deref().map(|it| Box::new(it.into())),
             resumed_from: replica.resumed_from.as_deref().map(CheckpointBody::from),
             checkpoint: replica.checkpoint.as_deref().map(CheckpointBody::from),
             end: end_body(&replica.state),
@@ -218,6 +221,7 @@ pub(super) fn replica(index: usize, body: ReplicaBody) -> Result<Replica, StoreE
         leased_at: Timestamp(body.leased_at),
         reported_at: body.reported_after_ms.map(|ms| Timestamp(body.leased_at).plus(Span(ms))),
         logs: Logs::new(&body.stderr, &body.stdout),
+        usage_at_limit: body.usage_at_limit.map(|it| Box::new((*it).into())),
         resumed_from: body.resumed_from.map(CheckpointRef::try_from).transpose()?.map(Box::new),
         checkpoint: body.checkpoint.map(CheckpointRef::try_from).transpose()?.map(Box::new),
         sealed: commitment(&body.commitment)?,

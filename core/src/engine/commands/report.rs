@@ -128,6 +128,9 @@ fn end_lease(
     let was_expired = host.release(id).is_none();
     update_host_errors(host, id.unit, is_confidential, &outcome, cx);
     let Some(replica) = rows.replica_mut(id) else { return };
+    if let (Outcome::AppError { usage, .. }, Some(_)) = (&outcome, outcome.machine_limit()) {
+        replica.usage_at_limit = Some(Box::new(*usage));
+    }
     replica.state = replica_state(outcome);
     if replica.is_lost() {
         replica.failure = failure.or(replica.failure);

@@ -282,6 +282,7 @@ fn new_replica(number: u16, host: &Host, cx: &Context<'_>) -> Replica {
         leased_at: cx.now,
         reported_at: None,
         logs: None,
+        usage_at_limit: None,
         resumed_from: None,
         checkpoint: None,
         sealed: None,

@@ -8,7 +8,7 @@ use crate::job::Job;
 use crate::job::manifest::Manifest;
 use crate::unit::logs::Logs;
 use crate::unit::replica::{Replica, ReplicaState, Usage, Verdict};
-use crate::unit::{UnitState, WorkUnit};
+use crate::unit::{FailReason, UnitState, WorkUnit};
 
 /// A job with units: a plain one, or a stage of a workflow.
 #[derive(Clone, Debug)]
@@ -170,8 +170,9 @@ impl Stage {
 
     /// A replica's usage. Hosts report it, so it is capped at what the limits allow.
     fn usage(&self, unit: &WorkUnit, replica: &Replica) -> Option<Usage> {
+        let usage = replica.usage().or_else(|| replica.usage_at_limit.as_deref().copied());
         // A unit that fails before its program starts reports zeros.
-        let usage = replica.usage().filter(|it| it.memory_bytes_peak > 0 || it.wall_ms > 0)?;
+        let usage = usage.filter(|it| it.memory_bytes_peak > 0 || it.wall_ms > 0)?;
         let (cpu, memory_bytes) = self.limits(Some(unit));
         // A run is stopped a little after its limit.
         let cpu_ms_max = cpu.plus(Span::minutes(1)).0;
@@ -203,8 +204,14 @@ impl Stage {
     pub fn figures(&self, unit: &WorkUnit) -> Figures {
         let has_ended =
             unit.canonical().is_some() || matches!(unit.state, UnitState::Failed { .. });
-        let valid = unit.current().iter().filter(|it| it.verdict() == Some(Verdict::Valid));
-        let runs = valid.filter(|_| has_ended).filter_map(|it| Some((it, self.usage(unit, it)?)));
+        let is_at_limit =
+            matches!(unit.state, UnitState::Failed { reason: FailReason::Limit { .. } });
+        let is_decisive = |it: &&Replica| match is_at_limit {
+            true => it.usage_at_limit.is_some(),
+            false => has_ended && it.verdict() == Some(Verdict::Valid),
+        };
+        let decisive = unit.current().iter().filter(is_decisive);
+        let runs = decisive.filter_map(|it| Some((it, self.usage(unit, it)?)));
         let mut runs: Vec<(&Replica, Usage)> = runs.collect();
         let is_whole = |(replica, usage): &(&Replica, Usage)| {
             replica.resumed_from.is_none() && (usage.steps == 0 || usage.file_bytes_peak.is_some())
@@ -218,7 +225,7 @@ impl Stage {
         let mut figures = Figures {
             cpu_ms: median(|it| it.cpu_ms),
             wall_ms: median(|it| it.wall_ms),
-            memory_bytes: median(|it| it.memory_bytes_peak),
+            memory_bytes: median(|it| it.memory_bytes_peak).filter(|it| *it > 0),
             output_bytes: unit.canonical().map(|it| it.outputs().iter().map(|it| it.bytes).sum()),
             is_partial,
             ..Figures::default()

@@ -178,6 +178,7 @@ pub fn replica(number: u16) -> Replica {
         leased_at: Timestamp(1_700_000_000_100),
         reported_at: (number > 1).then_some(Timestamp(1_700_000_090_000)),
         logs: Logs::new("warning\0", "last line").filter(|_| number == 2),
+        usage_at_limit: (number == 3).then(|| Box::new(Usage { cpu_ms: 9, ..Usage::default() })),
         resumed_from: None,
         checkpoint: None,
         sealed: (number == 3).then(|| Box::new(digest(33))),

@@ -77,6 +77,7 @@ fn replica(number: u16, text: &str, verdict: Verdict) -> Replica {
         leased_at: Timestamp(0),
         reported_at: None,
         logs: None,
+        usage_at_limit: None,
         resumed_from: None,
         checkpoint: None,
         sealed: None,

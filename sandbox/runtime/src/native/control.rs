@@ -7,12 +7,14 @@ use std::time::Duration;
 
 use super::events::RunEvent;
 use super::warm::WarmImage;
+use crate::monitor::Monitor;
 
 /// Requests to a running guest from other threads. They are checked between steps.
 #[derive(Debug, Default)]
 pub struct Requests {
     checkpoint: AtomicBool,
     drain: AtomicBool,
+    pub(crate) monitor: Arc<Monitor>,
 }
 
 impl Requests {

@@ -71,8 +71,9 @@ fn execute(
     let identity = Identity { module: program.digest, unit: unit.binding() };
     control.warm.take_if(|image| !image.is_for(program, &unit));
     let needs_warm_up = program.has_warm_up && control.warm.is_none() && control.resume.is_none();
-    let warm_up_host = needs_warm_up.then(|| HostState::new(unit.for_warm_up())).transpose();
-    let hosts = warm_up_host.and_then(|warm_up_host| Ok((warm_up_host, HostState::new(unit)?)));
+    let new_host = |unit| HostState::monitored(unit, Arc::clone(&control.requests.monitor));
+    let warm_up_host = needs_warm_up.then(|| new_host(unit.for_warm_up())).transpose();
+    let hosts = warm_up_host.and_then(|warm_up_host| Ok((warm_up_host, new_host(unit)?)));
     let (mut host, unit_host) = match hosts {
         Ok((Some(warm_up_host), unit_host)) => (warm_up_host, Some(unit_host)),
         Ok((None, unit_host)) => (unit_host, None),

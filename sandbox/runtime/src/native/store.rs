@@ -28,7 +28,11 @@ impl ResourceLimiter for StoreData {
     ) -> wasmtime::Result<bool> {
         let is_within_limit = desired as u64 <= self.host.limits.memory_bytes;
         self.host.hit_memory_limit |= !is_within_limit;
-        Ok(is_within_limit && maximum.is_none_or(|maximum| desired <= maximum))
+        let is_allowed = is_within_limit && maximum.is_none_or(|maximum| desired <= maximum);
+        if is_allowed {
+            self.host.monitor.lock().memory_bytes = desired as u64;
+        }
+        Ok(is_allowed)
     }
 
     /// Ends the run if this machine is short of memory, because the guest must not observe that.

@@ -134,7 +134,7 @@ impl HostState {
             Descriptor::Directory(_) => Err(Errno::ISDIR.into()),
             Descriptor::Stdout => Ok(self.write_stdout(bytes)?),
             Descriptor::Stderr => {
-                self.log.write(bytes);
+                self.write_stderr(bytes);
                 Ok(())
             }
             Descriptor::File(file) if file.writable => {
