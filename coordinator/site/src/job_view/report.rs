@@ -2,7 +2,7 @@
 
 use manyhands_core::base::quantity::{exact_size, exact_span};
 use manyhands_core::base::size::Size;
-use manyhands_core::base::time::Timestamp;
+use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::job::manifest::{Axis, Manifest};
 use manyhands_net::http_server::STYLE;
 use manyhands_proto::v1;
@@ -103,6 +103,9 @@ impl Report {
     fn overview(&self) -> Markup {
         let (job, counts) = (&self.job, self.job.units.unwrap_or_default());
         let description = self.stages.last().map_or("", |it| &it.manifest.draft().description);
+        let submitted_at = Timestamp(job.submitted_at_ms);
+        let cpu_ms = self.summary.stages.iter().map(|it| it.cpu_ms_total);
+        let cpu_ms = cpu_ms.fold(0, u64::saturating_add);
         html! {
             div.figures {
                 p {
@@ -118,7 +121,14 @@ impl Report {
                     @else { "when this was written" }
                 } }
             }
-            p.faint { "Job " (job.id) ", submitted " (date_time(Timestamp(job.submitted_at_ms))) }
+            p.faint {
+                "Job " (job.id) ", submitted " (date_time(submitted_at)) ". "
+                @if let Some(at) = job.ended_at_ms {
+                    "It took " (Timestamp(at).since(submitted_at)) ". "
+                }
+                @if cpu_ms > 0 { "Its hosts used " (Span(cpu_ms)) " of CPU time. " }
+                a href="#provenance" { "Provenance and receipt" }
+            }
             @if !description.is_empty() { p { bdi { (description) } } }
             @for warning in &job.warnings { p role="alert" { (warning) } }
         }
@@ -146,7 +156,7 @@ impl Report {
 
     fn provenance(&self) -> Markup {
         let inputs_max = INPUTS_MAX / self.stages.len().max(1);
-        html! { section {
+        html! { section #provenance {
             h2 { "Provenance" }
             @for stage in &self.stages { article {
                 h3 { bdi { (stage.job.name) } " (job " (stage.job.id) ")" }
