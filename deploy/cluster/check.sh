@@ -108,7 +108,7 @@ done
 tests=(cluster)
 if [ "${1:-}" = --short ]; then
     tests=(killed_leaders large_files released_cluster released_workflow server_faults
-        restored_dump cluster::confidential cluster::records)
+        restored_dump cluster::confidential cluster::records cluster::notices)
     export FAILOVER_KILLS=1 CHAOS_FAULTS=3
 elif (($# > 0)); then
     "$@"
