@@ -7,12 +7,12 @@ fn main() -> io::Result<()> {
     let variable = |name| env::var_os(name).map(PathBuf::from).ok_or(io::ErrorKind::NotFound);
     let library = variable("CARGO_MANIFEST_DIR")?.join("libc");
     let mut entries = Vec::new();
-    for folder in ["include", "src", "wasm32", "wasm64"] {
+    for folder in ["include", "legacy", "src", "wasm64"] {
         println!("cargo::rerun-if-changed=libc/{folder}");
         list(&library, folder, &mut entries)?;
     }
     entries.sort();
-    fs::write(variable("OUT_DIR")?.join("posix.rs"), format!("&[{}]", entries.join(",\n")))
+    fs::write(variable("OUT_DIR")?.join("libc.rs"), format!("&[{}]", entries.join(",\n")))
 }
 
 /// Adds a `(name, text)` expression for each file below `folder`, except hidden ones.

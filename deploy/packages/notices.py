@@ -5,6 +5,7 @@
                                         x86_64-unknown-linux-gnu
     notices.py wasm32-unknown-unknown   the browser runtime
     notices.py wasm32-wasip1            the modules in tasks/wasm
+    notices.py test-guests              the modules in sandbox/guests
 """
 
 import html
@@ -20,6 +21,7 @@ from typing import Any, NamedTuple
 ROOT = Path(__file__).resolve().parents[2]
 FILE_NAMES = ("licen", "copying", "notice", "copyright", "unlicense")
 BROWSER, GUESTS = "wasm32-unknown-unknown", "wasm32-wasip1"
+TEST_GUESTS = "test-guests"
 
 # The workspace and the packages that are built for a target.
 BUILDS = {
@@ -37,6 +39,7 @@ EMBEDDED = {
 # Debian's packages with the C runtime that is linked for a target.
 RUNTIMES = {
     GUESTS: ["wasi-libc", "libclang-rt-22-dev-wasm32"],
+    TEST_GUESTS: ["wasi-libc", "libclang-rt-22-dev-wasm32", "libc++abi-22-dev-wasm32"],
     "x86_64-pc-windows-gnu": ["mingw-w64-common", "gcc-mingw-w64-base"],
 }
 
@@ -127,7 +130,8 @@ def c_runtimes(target: str) -> Iterator[Component]:
 
 def notices(target: str) -> str:
     """A list of the components, and each distinct text once."""
-    components = [*crates(target), standard_library(), *c_runtimes(target)]
+    linked = [] if target == TEST_GUESTS else crates(target)
+    components = [*linked, standard_library(), *c_runtimes(target)]
     # Many texts differ only in their line breaks.
     texts: dict[str, tuple[str, list[str]]] = {}
     for component in components:
@@ -135,7 +139,7 @@ def notices(target: str) -> str:
             _, holders = texts.setdefault(" ".join(text.split()), (text, []))
             holders += [component.name] * (component.name not in holders)
     sections = [(", ".join(holders), text) for text, holders in texts.values()]
-    if target not in BUILDS:
+    if target not in (*BUILDS, TEST_GUESTS):
         sections += [(name, read(path)) for name, path in EMBEDDED.items()]
     rule = "=" * 80
     lines = ["This software contains the following third-party components.\n"]

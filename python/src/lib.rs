@@ -2,8 +2,8 @@
 //! jobs, and runtime conversion. Functions and values are handled in Python.
 
 mod error;
+mod legacy;
 mod link;
-mod program;
 mod results;
 
 use pyo3::prelude::*;
@@ -12,7 +12,7 @@ use pyo3::prelude::*;
 #[pymodule]
 mod _native {
     #[pymodule_export]
-    use crate::link::{Link, State};
+    use crate::legacy::warm_program;
     #[pymodule_export]
-    use crate::program::warm_program;
+    use crate::link::{Link, State};
 }

@@ -51,3 +51,4 @@ else
 fi
 cd - >/dev/null
 cp "$folder/target/wasm32-wasip1/release/tour.wasm" tour-rust.wasm
+../../deploy/packages/notices.py test-guests >licences.txt

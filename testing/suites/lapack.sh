@@ -25,7 +25,7 @@ run_tests() {
 run_natively() {
     # Applies the recipe's correction: the number of tests depends on that uninitialised variable.
     grep -q 'MAXC2NRM = RWORK' SRC/cgeqp3rk.f ||
-        sed -n '/geqp3rk/,/^done/p' "$here/../../toolchain/src/library/lapack.sh" | (cd SRC && sh)
+        sed -n '/geqp3rk/,/^done/p' "$here/../../toolchain/src/setup/library/lapack.sh" | (cd SRC && sh)
     build blaslib lapacklib && run_tests
 }
 

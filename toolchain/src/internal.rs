@@ -2,8 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-pub use crate::install_advice::{InstallAdvice, LLVM_VERSION};
-use crate::tools::SearchPaths;
+pub use crate::legacy::{f2c, sysroot32};
+pub use crate::setup::cache::{SysrootError, cache};
+pub use crate::setup::install_advice::{InstallAdvice, LLVM_VERSION};
+pub use crate::setup::sysroot;
+use crate::setup::tools::SearchPaths;
+pub use crate::source::gfortran::edits::edited_lines;
 
 /// The folder in `cache` in which `manyhands cc --install compiler` installs LLVM.
 #[must_use]

@@ -78,7 +78,7 @@ const EXEMPT: &[&str] = &[
     "coordinator/store/src/postgres/writer/reads.rs",
     "proto/tests/released_paths.rs",
     // Its `turn` is a guest's export.
-    "toolchain/passes/src/interpreter/tests.rs",
+    "toolchain/passes/src/link/interpreter/tests.rs",
 ];
 
 /// A variant that `internal` renames.

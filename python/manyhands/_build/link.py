@@ -12,7 +12,7 @@ from .._program import find_program
 from . import symbols
 
 SHARED_LIBRARY = b"!<manyhands shared library>\n"
-"""The format is that of toolchain/src/shared_library/bundle.rs."""
+"""The format is that of toolchain/src/link/shared_library/bundle.rs."""
 
 COMMON = "blas bz2 c cblas gfortran lapack lzma m npymath npyrandom openblas stdc++ z".split()
 """The libraries that a runtime links once for all its modules."""

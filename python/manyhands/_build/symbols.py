@@ -16,7 +16,7 @@ LINKING = b"\7linking\2"
 
 COMMON_NOTE = b"manyhands.common."
 """Precedes the name of a Fortran COMMON block, which the final link defines and which so must stay
-global: see toolchain/passes/src/common_blocks.rs. It gets a prefix instead."""
+global: see toolchain/passes/src/ir/common_blocks.rs. It gets a prefix instead."""
 
 NAMES, FUNCTION_NAMES, NAME_MAX = b"\4name", 1, 64
 

@@ -4,10 +4,11 @@ use std::path::PathBuf;
 
 use manyhands_console::failure::Failure;
 use manyhands_toolchain::tools::{SearchPaths, Tools};
-use manyhands_toolchain::{gfortran, sysroot64};
+use manyhands_toolchain::{gfortran, internal};
 
 use crate::compiler::{cache, find_64, untested_warning};
-use crate::{llvm, sysroot};
+use crate::download::llvm;
+use crate::download::sysroot;
 
 /// The parts of the toolchain that this machine has.
 #[derive(Debug)]
@@ -32,7 +33,7 @@ impl Inventory {
     pub fn take() -> Result<Self, Failure> {
         let (paths, cache) = (SearchPaths::detect(), cache()?);
         let tools = find_64(&paths, &cache);
-        let installed = Some(sysroot64::folder(&cache)).filter(|it| it.is_dir());
+        let installed = Some(internal::sysroot::folder(&cache)).filter(|it| it.is_dir());
         Ok(Self {
             warning: tools.as_ref().ok().and_then(untested_warning),
             flang: tools.as_ref().ok().and_then(|tools| gfortran::find_flang(&paths, tools)),

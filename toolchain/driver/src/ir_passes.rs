@@ -9,18 +9,18 @@ use std::{env, fs};
 
 use manyhands_console::failure::Failure;
 use manyhands_passes::embedded_files;
+use manyhands_passes::internal::edit_c;
 use manyhands_passes::varargs::ARRAY_VA_LIST;
 use manyhands_toolchain::abi::CLANG_SUBCOMMAND;
-use manyhands_toolchain::ir;
 use manyhands_toolchain::jobs::{Job, Listing};
 
-use super::build::exit_code;
-use super::common_blocks;
+use crate::link::common_blocks;
+use crate::messages::{exit_code, unrecognised};
 
 /// Set while the sysroot is built. Its functions' internal effects, as in `malloc`, do not matter.
 const SYSROOT_VARIABLE: &str = "MANYHANDS_CC_BUILDS_SYSROOT";
 
-pub(super) fn run(command_line: &[OsString]) -> Result<ExitCode, Failure> {
+pub(crate) fn run(command_line: &[OsString]) -> Result<ExitCode, Failure> {
     let Some((clang, arguments)) = command_line.split_first() else {
         return Err(Failure::bad_input(format!("{CLANG_SUBCOMMAND} needs the path of clang")));
     };
@@ -78,19 +78,19 @@ fn list_jobs(
     listing.map(Some).ok_or_else(|| io::Error::other("cannot parse the output of `clang -###`"))
 }
 
-fn run_job(job: &Job, ir: &Path, is_analysed: bool) -> io::Result<ExitStatus> {
-    let Some([front, back]) = job.split(ir) else { return command(job).status() };
+fn run_job(job: &Job, ir: &Path, is_analysed: bool) -> Result<ExitStatus, Failure> {
+    let Some([front, back]) = job.split(ir) else { return Ok(command(job).status()?) };
     let output = command(&front).stdin(Stdio::inherit()).stderr(Stdio::inherit()).output()?;
     if !output.status.success() {
         return Ok(output.status);
     }
-    let edited = ir::edit(&output.stdout, is_analysed);
+    let edited = edit_c(&output.stdout, is_analysed).checked().map_err(unrecognised)?;
     let (edited, back) = match embedded_files::adapt(&edited) {
         Some(adapted) => (adapted, back.without_lto()),
         None => (edited, back),
     };
     fs::write(ir, edited)?;
-    command(&back).status()
+    Ok(command(&back).status()?)
 }
 
 fn command(job: &Job) -> Command {

@@ -10,13 +10,13 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 
 /// The environment variable with the journal's path.
-pub(super) const VARIABLE: &str = "MANYHANDS_CC_JOURNAL";
+pub(crate) const VARIABLE: &str = "MANYHANDS_CC_JOURNAL";
 
 const BYTES_MAX: u64 = 64 << 20;
 
 /// One line of the file.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) enum Entry {
+pub(crate) enum Entry {
     /// A warning that the program may behave differently from a native build.
     Warning(String),
     /// The cause of a failed compilation, or a hint for fixing it.
@@ -29,7 +29,7 @@ pub(super) enum Entry {
 
 impl Entry {
     /// Appends the entry to the journal. Returns false if no journal can be written.
-    pub(super) fn record(&self) -> bool {
+    pub(crate) fn record(&self) -> bool {
         let append = || {
             let line = serde_json::to_string(self).ok()? + "\n";
             let mut file = OpenOptions::new().append(true).open(env::var_os(VARIABLE)?).ok()?;
@@ -40,7 +40,7 @@ impl Entry {
 }
 
 /// The distinct entries of a journal.
-pub(super) fn read(file: &File) -> io::Result<BTreeSet<Entry>> {
+pub(crate) fn read(file: &File) -> io::Result<BTreeSet<Entry>> {
     let mut bytes = Vec::new();
     file.take(BYTES_MAX).read_to_end(&mut bytes)?;
     Ok(bytes.split(|byte| *byte == b'\n').flat_map(serde_json::from_slice).collect())

@@ -2,30 +2,17 @@
 //!
 //! Build systems call these like any compiler, so `clap` does not parse their arguments.
 
-mod blas;
-mod build;
-mod clang;
-mod common_blocks;
+mod cc;
 mod compiler;
-mod corrections;
-mod debug_info;
 mod download;
-mod fortran;
-mod install;
+mod fc;
 pub mod internal;
-mod invocation;
 mod ir_passes;
 mod journal;
-mod kernel_headers;
-mod libcxx;
-mod llvm;
-mod output;
-mod overrides;
-mod queries;
-mod release_file;
+mod legacy;
+mod link;
+mod messages;
 mod setup;
-mod simde;
-mod sysroot;
 mod trial;
 
 use std::env;
@@ -40,9 +27,10 @@ use manyhands_toolchain::arguments::{Language, module};
 use manyhands_toolchain::shared_library::{self, Link};
 use manyhands_toolchain::{gfortran, response_file, sanitizer};
 
+use self::cc::invocation::compile_with;
 use self::compiler::Compiler;
-pub use self::fortran::Dialect;
-use self::invocation::compile_with;
+pub use self::fc::Dialect;
+use self::link::output;
 use self::setup::HELP;
 
 /// Compile a C program for the grid (use `c++` for C++ and `fc` for Fortran)
@@ -126,9 +114,7 @@ impl Call {
         match self {
             Self::Compile(language, arguments) => compile(language, &arguments),
             Self::Fortran(dialect, arguments) => {
-                with_shared_libraries(Language::C, &arguments, |args| {
-                    fortran::compile(dialect, args)
-                })
+                with_shared_libraries(Language::C, &arguments, |args| fc::compile(dialect, args))
             }
             Self::Setup(setup) => setup.run(),
             Self::Help => {
@@ -147,7 +133,7 @@ fn compile(language: Language, args: &[OsString]) -> Result<ExitCode, Failure> {
     with_shared_libraries(language, args, |args| {
         // gcc compiles Fortran too.
         if language == Language::C && gfortran::has_sources(args) {
-            return fortran::compile(Dialect::Gfortran, args);
+            return fc::compile(Dialect::Gfortran, args);
         }
         compile_with(&Compiler::find(args)?, language, args)
     })
@@ -177,7 +163,7 @@ fn with_shared_libraries(
         }
     }
     output::replace(&link.output, &link.bundle()?, &env::current_exe()?)
-        .map_err(|error| download::cannot_write(&link.output, error))?;
+        .map_err(|error| download::files::cannot_write(&link.output, error))?;
     Ok(ExitCode::SUCCESS)
 }
 

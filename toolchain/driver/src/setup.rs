@@ -1,5 +1,8 @@
 //! The options of `manyhands cc` that set up or run a build instead of compiling.
 
+mod build;
+mod install;
+
 use std::env;
 use std::ffi::OsString;
 use std::io::{self, Write as _};
@@ -11,11 +14,10 @@ use manyhands_toolchain::environment::Environment;
 use manyhands_toolchain::library::Store;
 use manyhands_toolchain::sanitizer;
 
-use super::build;
-use super::compiler::{Compiler, cache};
-use super::install::Request;
+use self::install::Request;
+use crate::compiler::{Compiler, cache};
 
-pub(super) const HELP: &str = "--help";
+pub(crate) const HELP: &str = "--help";
 
 /// The options that may precede a setup option, with the variables that apply them to a build.
 const MODIFIERS: [(&str, &str); 2] =
@@ -39,7 +41,7 @@ enum Action {
 
 impl Setup {
     /// Only modifiers may precede the option: other arguments are clang's.
-    pub(super) fn parse(arguments: &[OsString]) -> Option<Self> {
+    pub(crate) fn parse(arguments: &[OsString]) -> Option<Self> {
         let is_modifier = |it: &OsString| MODIFIERS.iter().any(|(option, _)| it == option);
         let (modifiers, arguments) =
             arguments.split_at(arguments.iter().position(|it| !is_modifier(it))?);
@@ -56,7 +58,7 @@ impl Setup {
         Some(Self { modifiers: modifiers.to_vec(), action })
     }
 
-    pub(super) fn run(self) -> Result<ExitCode, Failure> {
+    pub(crate) fn run(self) -> Result<ExitCode, Failure> {
         let request = match &self.action {
             Action::Install(arguments) => Request::parse(arguments)?,
             Action::PrintEnv | Action::Run(_) => Request::default(),

@@ -16,11 +16,11 @@ use manyhands_sandbox::{
     Outcome, Output, Sandbox, Unit, run,
 };
 
-use super::compiler::{TRIAL, cache};
-use super::journal;
+use crate::compiler::{TRIAL, cache};
+use crate::journal;
 
 /// The subcommand that runs a program produced by [`runnable`].
-pub(super) const RUN: &str = "cc-run";
+pub(crate) const RUN: &str = "cc-run";
 
 /// Generous limits for a build's test programs and generators.
 const LIMITS: Limits = Limits {
@@ -38,7 +38,7 @@ const INPUT_BYTES_MAX: u64 = 1 << 30;
 const SHEBANG: &[u8] = b"#!";
 
 /// Prepends a `#!` line that names this executable as the module's interpreter.
-pub(super) fn runnable(module: &[u8]) -> io::Result<Vec<u8>> {
+pub(crate) fn runnable(module: &[u8]) -> io::Result<Vec<u8>> {
     let executable = env::current_exe()?;
     let mut script = SHEBANG.to_vec();
     script.extend(executable.as_os_str().as_encoded_bytes());
@@ -48,7 +48,7 @@ pub(super) fn runnable(module: &[u8]) -> io::Result<Vec<u8>> {
 }
 
 /// Undoes [`runnable`], if the file at `path` still exists and is such a program.
-pub(super) fn strip_shebang(path: &Path) -> io::Result<()> {
+pub(crate) fn strip_shebang(path: &Path) -> io::Result<()> {
     let Ok(script) = fs::read(path) else { return Ok(()) };
     let module = without_interpreter(&script);
     if module.len() == script.len() || !module.starts_with(b"\0asm") {
@@ -70,12 +70,12 @@ fn without_interpreter(script: &[u8]) -> &[u8] {
 
 /// The folder for the machine code of the programs that the build with this `journal` runs. It is
 /// not a temporary folder, which another user might create.
-pub(super) fn code_cache(journal: &Path) -> Option<PathBuf> {
+pub(crate) fn code_cache(journal: &Path) -> Option<PathBuf> {
     Some(cache().ok()?.join("programs").join(journal.file_name()?))
 }
 
 /// Runs a program with its arguments, and returns its exit code.
-pub(super) fn run_trial(arguments: &[OsString]) -> Result<ExitCode, Failure> {
+pub(crate) fn run_trial(arguments: &[OsString]) -> Result<ExitCode, Failure> {
     let Some(path) = arguments.first() else {
         return Err(Failure::bad_input(format!("{RUN} needs the path of a program")));
     };

@@ -47,7 +47,7 @@ OURS void __ubsan_handle_pointer_overflow(struct check *check, uintptr_t base, u
 }
 
 #ifdef __wasm64__
-/* `toolchain/passes/src/memory32.rs` adds a call before each access whose address it would wrap. */
+/* The pass `link/memory32.rs` adds a call before each access whose address it would wrap. */
 __attribute__((__export_name__("manyhands_bad_address"))) void manyhands_bad_address(long address) {
     char text[100];
     sprintf(text, "access to the address %#lx, which is above 4 GiB", address);

@@ -5,7 +5,7 @@
 #
 #   build.sh SYSROOT WORK
 #
-# It needs make and the GNU versions of tar and sed, and these variables:
+# It needs make, patch and the GNU versions of tar and sed, and these variables:
 #   CLANG, AR, NM   the absolute paths of clang 22 or newer, and of its llvm-ar and llvm-nm
 #   MANYHANDS       the manyhands executable, which applies our passes on LLVM IR
 #
@@ -49,7 +49,8 @@ step() {
     touch "$1.done"
 }
 
-# unpack NAME [PATTERN...]: unpacks these parts of a pinned source into the folder NAME.
+# unpack NAME [PATTERN...]: unpacks these parts of a pinned source into the folder NAME, and
+# applies its patches.
 unpack() {
     local archive
     archive=$("$here/../../../deploy/sources/fetch.sh" "$1")
@@ -60,6 +61,7 @@ unpack() {
         archive=$1.tar.xz
     fi
     tar -xf "$archive" -C "$1" --strip-components=1 --exclude=testsuite/'*'/'*' --wildcards "${@:2}"
+    [ ! -d "$here/patches/$1" ] || "$here/patches/apply.sh" "$1" "$1"
 }
 
 # compile COMMAND FILE...: compiles each file to FILE.o, in parallel.
@@ -91,23 +93,6 @@ port_musl() {
         arch/aarch64/bits/float.h arch/wasm64/bits
     cp -R "$here"/musl/* .
     cp "$here/src/system_calls.h" arch/wasm64
-    # As in glibc: an integer `pthread_t`, the size of buffers, and a fully buffered `stdout`.
-    sed -i 's/^\(#define BUFSIZ\) .*/\1 8192/' include/stdio.h
-    sed -i "s/\(\.lbf = \)'.n'/\1EOF/" src/stdio/stdout.c
-    sed -i -E 's/^(#define (PRI|SCN).FAST(16|32) +)"/\1__PRI64 "/' include/inttypes.h
-    # glibc lacks this clock. FFTW's planner would wait for it to advance.
-    sed -i '/CLOCK_SGI_CYCLE/d' include/time.h
-    # Programs assign to the standard streams, and use the size of `FILE`.
-    sed -i 's/FILE \*const std/FILE *std/' include/stdio.h src/stdio/std{in,out,err}.c
-    sed -i '/^#\(define\|undef\) std/d' src/include/stdio.h
-    sed -i 's/^#if __STDC_VERSION__ < 201112L/#if 1/' include/stdio.h
-    # `nftw` leaks a descriptor if its callback ends the walk at a directory.
-    sed -i -e '/if (!(flags & FTW_DEPTH)/ { n' \
-        -e 's/return r;/{ if (type == FTW_D \&\& fd_limit) close(dfd); & }/ }' src/misc/nftw.c
-    # Regular expressions get glibc's limit, `{,n}`, back references and escapes.
-    sed -i 's/^\(#define RE_DUP_MAX\) .*/\1 32767/' include/limits.h
-    sed -i -e "s/^\tif (\*s == ',')$/& min = MAX(min, 0),/; s/!ere && \((unsigned)\*s-'1'\)/\1/" \
-        -e "s/{'[tnrfaedD]', \"[^\"]*\"},//g; /^\t\tcase 'x':/,/^\t\t\tbreak;/d" src/regex/regcomp.c
 
     # WebAssembly has instructions for these, which `hypot` and others would compute in software.
     mkdir -p src/math/wasm64
@@ -131,19 +116,15 @@ port_musl() {
     )
     mv kept/* src/thread
     make -s ARCH=wasm64 prefix="$sysroot" install-headers
-    sed -i 's/^typedef struct __pthread \* pthread_t;/typedef unsigned long pthread_t;/' \
-        "$include/bits/alltypes.h"
+    "$here/patches/apply.sh" headers "$include"
 
     # Clang searches the target's folder first, so our headers go there.
     mkdir -p "$include"/{wasi,$triple}
     cp -R "$here"/../include/* "$here"/include/* "$include/$triple"
     cp ../glibc/misc/sys/queue.h "$include/sys"
     rm -rf "${include:?}"/{cxx,openmp,x86} && mv "$include/$triple"/{cxx,openmp,x86} "$include"
-    # The sandbox's interface, without its 32-bit layout and with Linux's error numbers.
-    sed -E -e '/^#ifndef __wasm32__/,/^#endif/c #include <errno.h>' -e '/^_Static_assert/d' \
-        -e 's/^(#define __WASI_ERRNO_([A-Z0-9]+)) .*/\1 E\2/' \
-        -e 's/ ESUCCESS$/ 0/; s/ ENOTCAPABLE$/ EACCES/' \
-        ../wasi-libc-source/libc-bottom-half/headers/public/wasi/api.h >"$include/wasi/api.h"
+    cp ../wasi-libc-source/libc-bottom-half/headers/public/wasi/api.h "$include/wasi"
+    "$here/patches/apply.sh" wasi "$include/wasi"
 }
 
 # Our functions take the names of those that they wrap, and `compile_musl` renames the originals.
@@ -201,8 +182,6 @@ compile_builtins() {
     rm -f ./*xf*.c ./*[lv]xc3.c ./*bf*.c apple_versioning.c atomic*.c clear_cache.c crt*.c \
         emutls.c enable_execute_stack.c eprintf.c gcc_personality_v0.c os_version_check.c \
         multi3.c trampoline_setup.c
-    # The code that clang generates expects an int from the comparisons.
-    sed -i 's/^typedef long CMP_RESULT/typedef int CMP_RESULT/' fp_compare_impl.inc
     # Complex division comes from libgcc, because compiler-rt's rounds differently.
     sed -n '/^#if((defined(L_mulhc3)/,/all complex float routines/p' "$work/gcc/libgcc/libgcc2.c" \
         >libgcc_complex.inc
@@ -228,17 +207,6 @@ archive_libc() {
 }
 
 configure_libstdcxx() {
-    # Every locale is the C locale, but `newlocale` decides which names are valid.
-    sed -i 's/if (strcmp(__s, "C"))/if (!newlocale(LC_ALL_MASK, __s, 0))/' \
-        gcc/libstdc++-v3/config/locale/generic/c_locale.cc
-    # These rules edit assembly code, for programs that were compiled before GCC 5.
-    sed -i '/@cxx11-ios_failure-lt.s:/,/(CXXCOMPILE) -g0 -c/d' \
-        gcc/libstdc++-v3/src/c++11/Makefile.in
-    # Clang wants this attribute on the first declaration, or not at all.
-    sed -i '/\[\[__noreturn__/d' gcc/libstdc++-v3/src/c++11/assert_fail.cc
-    # GCC computes these logarithms when it compiles, but clang only those of a double.
-    sed -i 's/std::log(__r) . std::log(2.0L)/__builtin_log2(double(__r))/' \
-        gcc/libstdc++-v3/include/bits/random.tcc
     rm -rf cxx && mkdir -p cxx/{libgcc,libstdc++-v3}
     cp gcc/libgcc/gthr-posix.h cxx/libgcc/gthr-default.h
     cd cxx/libstdc++-v3
@@ -287,9 +255,6 @@ compile_libgfortran() {
     cp config/fpu-generic.h fpu-target.h
     echo '#include <stdint.h>' >gstdint.h
     : >c99_protos.h
-    # Each thread still has a random number generator of its own.
-    sed -i 's/^  static prng_state rand_state;/_Thread_local &/' intrinsics/random.c
-    sed -i 's/gfc_strtold (/manyhands_read_real_10 (/' io/read.c
     compile "$with_passes $gfortran_options" io/*.c \
         runtime/{compile_options,environ,error,fpu,main,memory,pause,stop,string}.c \
         intrinsics/{access,args,chmod,ctime,date_and_time,dtime,env,etime,fnum,gerror,getlog}.c \
@@ -299,16 +264,10 @@ compile_libgfortran() {
 # Flang's runtime does the rest: allocation, derived types and the intrinsic functions.
 compile_flang_runtime() {
     cd llvm
-    # Our `long double` stands for REAL(10), and flang has no REAL(16).
-    sed -i 's/LDBL_MANT_DIG == 64/1/; s/LDBL_MANT_DIG == 113/0/' flang/include/flang/Common/float*.h
-    # The work queue would link flang's own I/O.
-    sed -i -E 's/^( +io::descr::\w+Ticket<io::Direction::\w+>)(,|>)$/NullTicket\2/' \
-        flang-rt/include/flang-rt/runtime/work-queue.h
     cp flang/include/flang/ISO_Fortran_binding.h "$include"
     cd flang-rt/lib/runtime
     rm -f {buffer,connection,descriptor-io,edit-*,extensions,file,format,io*,main,namelist}.cpp \
         {*unit*,random,stop,complex-powi,findloc}.cpp
-    sed -i '/^[a-z]* RTNAME(.etUnderflowMode)/,/^}/d' exceptions.cpp
     # These take minutes to compile, and flang always generates their loops itself.
     rm -f {dot-product,matmul*}.cpp
     # The same goes for the usual cases of the reductions.
@@ -363,9 +322,9 @@ copy_licences() {
     cp llvm/flang-rt/LICENSE.TXT "$into/llvm.txt"
     cp "$include/x86/manyhands-simde/COPYING" "$into/simde.txt"
     cat gcc/COPYING.RUNTIME gcc/COPYING3 >"$into/gcc.txt"
-    # The GPL asks for directions to the source, and for the script that builds it.
+    # The GPL asks for directions to the source, and for the scripts that change and build it.
     cp "$here/../../../deploy/sources/pins.txt" "$into/sources.txt"
-    cp "$here/build.sh" "$into"
+    cp -R "$here/build.sh" "$here/patches" "$into"
 }
 
 step unpack_c_sources "[1/6] downloading the sources, about 330 MB"

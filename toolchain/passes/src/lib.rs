@@ -1,29 +1,21 @@
-//! The compiler's passes, on LLVM IR and on linked modules, and analyses of linked programs.
+//! The compiler's passes, in the order in which they run. `toolchain/README.md` has the map.
+//!
+//! 1. `ir` edits each file's LLVM IR, which `llvm` reads.
+//! 2. `link` rewrites the linked module, with the help of `wasm`.
+//! 3. `analysis` reads a finished module, for `manyhands check`.
 //!
 //! These passes run on the scientist's machine, and change the module that a job submits. They are
 //! not part of preparation, which every worker repeats.
 
-pub mod adapters;
-pub mod allocations;
-pub mod argument_order;
-mod call_graph;
-pub mod casts;
-pub mod clock;
-pub mod common_blocks;
-pub mod embedded_files;
-pub mod fortran;
-pub mod hot_spots;
-pub mod int128;
-pub mod interpreter;
-pub mod lines;
+mod analysis;
+pub mod internal;
+mod ir;
+mod link;
 mod llvm;
-pub mod long_double;
-pub mod memory32;
-pub mod optimise;
-mod reencode;
-pub mod resumable;
-pub mod serial;
-pub mod stack;
-mod suspend;
-pub mod unsupported;
-pub mod varargs;
+mod wasm;
+
+pub use self::analysis::{argument_order, hot_spots, long_double, unsupported};
+pub use self::ir::{allocations, casts, common_blocks, embedded_files, fortran, int128, varargs};
+pub use self::link::{
+    adapters, clock, interpreter, lines, memory32, optimise, resumable, serial, stack,
+};

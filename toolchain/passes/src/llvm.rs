@@ -6,6 +6,9 @@ pub(crate) mod layout;
 pub(crate) const TARGET: &str = "target triple = \"wasm64-unknown-wasip1\"\ntarget datalayout = \
     \"e-m:e-p:64:64-p10:8:8-p20:8:8-i64:64-i128:128-n32:64-S128-ni:1:10:20\"\n";
 
+/// Tells whether a line of a pass's output is one that the pass should have edited.
+pub(crate) type Check = fn(&str) -> bool;
+
 const fn is_name(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'.' | b'$')
 }
@@ -18,6 +21,18 @@ pub(crate) fn values(text: &str) -> impl Iterator<Item = &str> {
     let is_type =
         |name: &str| ["%struct.", "%class.", "%union."].iter().any(|it| name.starts_with(it));
     names.filter(move |name| name.len() > 1 && !is_type(name))
+}
+
+/// The words of a line, without what is quoted. The passes' checks use these, since they depend on
+/// little of the syntax.
+pub(crate) fn words(line: &str) -> impl Iterator<Item = &str> {
+    let unquoted = line.split('"').step_by(2);
+    unquoted.flat_map(|it| it.split([' ', ',', '(', ')'])).filter(|it| !it.is_empty())
+}
+
+/// Whether `line` is in a function's body.
+pub(crate) fn is_instruction(line: &str) -> bool {
+    line.starts_with("  ")
 }
 
 /// Splits `text` at its outermost commas, up to an unmatched `)`. Returns the items, and the rest
@@ -117,4 +132,31 @@ pub(crate) fn rename(text: &str, sigil: char, new_name: impl Fn(&str) -> Option<
         rest = after;
     }
     output + rest
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lists_end_at_their_parenthesis_and_keep_nested_commas() {
+        let (items, rest) = list(r#"{ i8, ptr } %a, <2 x i8> <i8 1, i8 2>, ptr @"b,)") #0"#);
+        assert_eq!(items, ["{ i8, ptr } %a", "<2 x i8> <i8 1, i8 2>", r#"ptr @"b,)""#]);
+        assert_eq!((type_of(items[0]), rest), ("{ i8, ptr }", ") #0"));
+    }
+
+    #[test]
+    fn signature_is_found_after_a_result_and_its_type() {
+        let call = Signature::find("%r = call { i8, ptr } @f(%struct.s %x, i32 1) #2").unwrap();
+        assert_eq!((call.result(), call.name, call.tail), ("{ i8, ptr }", "@f", ") #2"));
+        assert_eq!(call.items, ["%struct.s %x", "i32 1"]);
+    }
+
+    #[test]
+    fn quoted_text_has_no_words_and_is_not_renamed() {
+        let line = r#"call void asm "add @a", "r"(ptr @a, ptr @"a$")"#;
+        assert_eq!(Vec::from_iter(words(line)), ["call", "void", "asm", "ptr", "@a", "ptr", "@"]);
+        let renamed = rename(line, '@', |name| Some(name.to_uppercase()));
+        assert_eq!(renamed, r#"call void asm "add @a", "r"(ptr @A, ptr @A$)"#);
+    }
 }

@@ -1,6 +1,6 @@
 /* The answers of CPUID: a processor with the instruction sets that are emulated quickly. They must
- * match `toolchain/src/gcc_options/instruction_sets.rs`. The compiler includes this where it
- * replaces inline assembly, so it must not include other headers. */
+ * match `toolchain/src/options/gcc_options/instruction_sets.rs`. The compiler includes this where
+ * it replaces inline assembly, so it must not include other headers. */
 #ifndef MANYHANDS_X86_CPU_MODEL_H
 #define MANYHANDS_X86_CPU_MODEL_H
 

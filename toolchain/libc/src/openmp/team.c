@@ -112,7 +112,7 @@ static void run_next(struct team *team, struct member *parent) {
 }
 
 /* Whether a region has several barriers and does not depend on the size of its team. `manyhands cc`
- * replaces the body after linking: see `toolchain/passes/src/serial/openmp.rs`. */
+ * replaces the body after linking: see `toolchain/passes/src/link/serial/openmp.rs`. */
 OURS bool manyhands_omp_is_serial(uint32_t region) { return false; }
 
 void *const manyhands_omp_functions[] = {__kmpc_barrier, omp_get_thread_num, omp_get_num_threads,

@@ -1,6 +1,6 @@
 /* Call stacks that can be suspended and resumed.
  *
- * WebAssembly cannot switch stacks. After linking, `toolchain/passes/src/serial/fibers.rs` rewrites
+ * WebAssembly cannot switch stacks. After linking, the pass `link/serial/fibers.rs` rewrites
  * every function that can reach `manyhands_fiber_suspend`, so that it saves and restores its
  * frame. It also writes the bodies of that function and of `manyhands_fiber_resume`. */
 #ifndef FIBER_H

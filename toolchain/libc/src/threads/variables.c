@@ -1,5 +1,5 @@
 /* Copies of the thread-local variables. `manyhands cc` makes `__tls_base` mutable and sets
- * `__tls_size` after linking: see `toolchain/passes/src/serial.rs`. */
+ * `__tls_size` after linking: see `toolchain/passes/src/link/serial.rs`. */
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>

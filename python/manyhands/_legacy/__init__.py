@@ -1,0 +1,1 @@
+"""Kept for compatibility, and closed to new features: the third-party runtimes."""

@@ -1,0 +1,163 @@
+//! Runs flang's front end on one source.
+
+use std::fs;
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output};
+
+use manyhands_console::failure::Failure;
+use manyhands_passes::fortran::{bounds, has_half_precision};
+use manyhands_toolchain::dialect::is_feature_test;
+use manyhands_toolchain::gfortran::corrections::{self, Corrections};
+use manyhands_toolchain::gfortran::statements::{self, PREPROCESS, Statement, decode, encode};
+use manyhands_toolchain::gfortran::{OPENMP_HEADER, Request, Source, submodule_file};
+use manyhands_toolchain::internal::edited_lines;
+
+use crate::download::files::cannot_write;
+use crate::link::output;
+use crate::messages;
+
+/// A correction may reveal further faults.
+const CORRECTED_RUNS_MAX: usize = 6;
+
+/// No option disables this warning. A missing feature is an error anyway.
+const NOISE: &[u8] = b"warning: OpenMP support for version";
+
+/// The files that flang reads.
+const NORMALISED: &str = "normalised.f";
+const CORRECTED: &str = "corrected.f";
+const CHECKED: &str = "checked.mlir";
+const HEADERS: &str = "include";
+
+pub(super) struct Flang<'a> {
+    pub(super) program: &'a Path,
+    pub(super) request: &'a Request,
+    pub(super) source: &'a Source,
+    pub(super) scratch: PathBuf,
+}
+
+impl Flang<'_> {
+    /// Compiles the source's expanded `text`. Writes the module files, and returns the IR.
+    /// Returns `None` after it has shown an error.
+    pub(super) fn compile(&self, text: &str) -> Result<Option<String>, Failure> {
+        fs::create_dir_all(self.scratch.join(HEADERS))?;
+        // Its own folder cannot be in the search path: flang would load the intrinsic modules
+        // twice. If the header is missing, flang reports that where a program includes it.
+        let header = self.include_folder().join(OPENMP_HEADER);
+        drop(fs::copy(header, self.scratch.join(HEADERS).join(OPENMP_HEADER)));
+        fs::write(self.scratch.join(NORMALISED), encode(text))?;
+        let Output { status, stdout, stderr } = self.run_with_corrections()?;
+        let mut lines = stderr.split_inclusive(|it| *it == b'\n').filter(|it| !self.is_noise(it));
+        lines.try_for_each(|line| io::stderr().write_all(line))?;
+        if !status.success() {
+            corrections::hint(&decode(&stderr))
+                .inspect(|it| messages::remedy(format!("hint: {it}")));
+            return Ok(None);
+        }
+        // The output must not depend on a temporary path.
+        let ir = String::from_utf8_lossy(&stdout)
+            .replace(&format!("filename: \"{}", self.scratch.display()), "filename: \".");
+        if has_half_precision(&ir) {
+            let problem = "a REAL would have 16 bits, but has 32 with gfortran";
+            return Err(Failure::failed(format!("{}: {problem}", self.source.path.display()))
+                .hint("ask SELECTED_REAL_KIND for at least 4 digits"));
+        }
+        self.publish_modules()?;
+        Ok(Some(ir))
+    }
+
+    /// The folder with flang's intrinsic modules and its OpenMP header.
+    pub(super) fn include_folder(&self) -> PathBuf {
+        self.program.with_file_name("../include/flang")
+    }
+
+    /// The summary of the errors names our copy.
+    fn is_noise(&self, line: &[u8]) -> bool {
+        let names = |file| {
+            line.trim_ascii().ends_with(self.scratch.join(file).as_os_str().as_encoded_bytes())
+        };
+        line.starts_with(NOISE) || [NORMALISED, CORRECTED].into_iter().any(names)
+    }
+
+    /// The statements of the compiled source, with those of its included files.
+    pub(super) fn statements(&self) -> io::Result<Vec<Statement>> {
+        Ok(statements::parse(&decode(&self.run(NORMALISED, &PREPROCESS)?.stdout)))
+    }
+
+    fn run(&self, file: &str, action: &[&str]) -> io::Result<Output> {
+        let mut command = Command::new(self.program);
+        command.args(self.request.flang_options(self.source));
+        command.arg("-I").arg(self.scratch.join(HEADERS));
+        command.args((file == CORRECTED).then_some("-ffixed-line-length=none"));
+        command.arg("-module-dir").arg(&self.scratch).args(action);
+        command.arg(self.scratch.join(file)).args(["-o", "-"]).output()
+    }
+
+    fn run_with_corrections(&self) -> io::Result<Output> {
+        let (mut output, mut statements) = (self.emit_ir(NORMALISED)?, Vec::new());
+        let mut original = Vec::new();
+        for attempt in 0..CORRECTED_RUNS_MAX {
+            let (errors, ir) = (decode(&output.stderr), String::from_utf8_lossy(&output.stdout));
+            let corrections = Corrections::find(&errors, &ir, self.request.has_gnu_intrinsics());
+            if corrections.is_empty() {
+                break;
+            }
+            if attempt == 0 {
+                original = self.statements()?;
+                statements.clone_from(&original);
+            }
+            let before = statements.clone();
+            corrections.apply(&mut statements);
+            if statements == before && !(attempt == 0 && corrections.has_errors()) {
+                break;
+            }
+            fs::write(self.scratch.join(CORRECTED), encode(&statements::print(&statements)))?;
+            output = self.emit_ir(CORRECTED)?;
+        }
+        if !is_feature_test(&[self.source.path.clone().into()]) {
+            for (file, lines) in edited_lines(&original, &statements) {
+                messages::note_edited_copy(&String::from_utf8_lossy(&encode(file)), &lines);
+            }
+        }
+        Ok(output)
+    }
+
+    fn emit_ir(&self, file: &str) -> io::Result<Output> {
+        if self.request.checks_bounds() {
+            let first = self.run(file, &bounds::EMIT_HLFIR)?;
+            if !first.status.success() {
+                return Ok(first);
+            }
+            if let Some(checked) = bounds::check(&String::from_utf8_lossy(&first.stdout)) {
+                fs::write(self.scratch.join(CHECKED), checked)?;
+                let second = self.run(CHECKED, &["-emit-llvm"])?;
+                return Ok(Output { stderr: [first.stderr, second.stderr].concat(), ..second });
+            }
+            let path = self.source.path.display();
+            messages::warn(&format!(
+                "{path}: array bounds are not checked in a file with REAL(10)"
+            ));
+        }
+        self.run(file, &["-emit-llvm"])
+    }
+
+    /// Moves the module files to their folder. An unchanged one keeps its time, as with gfortran.
+    fn publish_modules(&self) -> Result<(), Failure> {
+        for entry in fs::read_dir(&self.scratch)? {
+            let (name, staged) =
+                entry.map(|it| (it.file_name().display().to_string(), it.path()))?;
+            if staged.extension() != Some("mod".as_ref()) {
+                continue;
+            }
+            let bytes = fs::read(&staged)?;
+            for name in submodule_file(&name, &decode(&bytes)).into_iter().chain([name]) {
+                let path = self.request.module_folder.join(".").join(name);
+                if !fs::read(&path).is_ok_and(|it| it == bytes) {
+                    output::replace(&path, &bytes, &staged)
+                        .map_err(|it| cannot_write(&path, it))?;
+                }
+            }
+        }
+        Ok(())
+    }
+}

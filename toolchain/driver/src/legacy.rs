@@ -1,0 +1,4 @@
+//! Kept for compatibility, and closed to new features: the downloads of `-m32` (`docs/legacy.md`).
+
+pub(crate) mod libcxx;
+pub(crate) mod simde;
