@@ -203,7 +203,7 @@ pub fn texts(bytes: &[u8]) {
     assert!(inspect::numbers("out.csv", text).iter().all(|(_, value)| value.is_finite()));
     assert!(!inspect::printable(text).contains('\x1b'));
     if let Ok(template) = boinc_template::Template::parse(text, "workunit") {
-        assert!(template.files().iter().all(|it| it.len() == template.file_refs.len()));
+        assert!(template.inputs().iter().all(|it| it.len() == template.file_refs.len()));
     }
     if let Ok(rule) = Rule::parse("fuzzed", text, &BTreeSet::new()) {
         let again = Rule::parse("fuzzed", &rule.to_string(), &BTreeSet::new());

@@ -29,7 +29,7 @@ pub(super) fn find(
     folder: &Path,
     given: &[(String, PathBuf)],
 ) -> Result<Vec<Input>, Failure> {
-    let files = template.files().map_err(Failure::bad_input)?;
+    let files = template.inputs().map_err(Failure::bad_input)?;
     if let Some((name, _)) = given.iter().find(|(name, _)| files.iter().all(|it| it.0 != name)) {
         return Err(Failure::bad_input(format!("the input template has no logical name `{name}`")));
     }
@@ -77,8 +77,15 @@ fn matching(folder: &Path, pattern: &str) -> Option<Files> {
     let pattern = format!("{}/{pattern}", Pattern::escape(folder.to_str()?.trim_end_matches('/')));
     let options = glob::MatchOptions { require_literal_leading_dot: true, ..Default::default() };
     let paths = glob::glob_with(&pattern, options).ok()?.flatten().filter(|it| it.is_file());
-    let paths: Vec<PathBuf> = paths.collect();
-    (!paths.is_empty()).then_some(Files::PerUnit(paths, Some(pattern)))
+    let (by_products, paths): (Vec<_>, Vec<_>) = paths.partition(|it| is_from_staging(it));
+    let pattern = by_products.is_empty().then_some(pattern);
+    (!paths.is_empty()).then_some(Files::PerUnit(paths, pattern))
+}
+
+/// Whether BOINC's `stage_file` wrote this beside another file: its checksum, or a compressed copy.
+fn is_from_staging(path: &Path) -> bool {
+    path.extension().is_some_and(|it| it == "md5" || it == "gz")
+        && path.with_extension("").is_file()
 }
 
 /// The files in `folder` that are no other input.

@@ -43,6 +43,9 @@ const REPLACEMENTS: [(&str, &str); 6] = [
     ("gzip gzip_when_done gzipped_nbytes", "files are transferred as they are"),
 ];
 
+const NUMBERS_IGNORED: &str = "the input template's numbers contradict the order of its files. The \
+    order counts, as in today's BOINC; old servers used the numbers";
+
 /// A job file.
 pub(super) struct Job {
     pub(super) text: String,
@@ -61,11 +64,11 @@ impl Job {
         let name = module.file_stem().unwrap_or_default().to_string_lossy();
         let text = format!("name = {}\nmodule = {}\n{CLOCK}", Value::from(&*name), path(module));
         let mut job = Self { text, notes: unmapped(&[input, output]), units: 1 };
+        job.notes.extend(input.has_misleading_numbers().then(|| NUMBERS_IGNORED.to_owned()));
         job.add_limits(&input.settings, output)?;
         let words = words(input.settings.get("command_line").map_or("", String::as_str));
         let args = words.iter().map(|it| it.replace('{', "{{").replace('}', "}}"));
-        let outputs = output.files().map_err(Failure::bad_input)?;
-        let outputs: Vec<&str> = outputs.into_iter().map(|(name, _)| name).collect();
+        let outputs = output.outputs().map_err(Failure::bad_input)?;
         let (args, outputs) = (Value::from(args.collect::<Vec<_>>()), Value::from(outputs));
         job.add_units(inputs, &format!("args = {args}\noutputs = {outputs}\n"))?;
         Ok(job)

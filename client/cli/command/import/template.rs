@@ -8,6 +8,10 @@ use quick_xml::Reader;
 use quick_xml::escape::unescape;
 use quick_xml::events::Event;
 
+const NO_NAME: &str = "a <file_ref> has no <open_name>";
+const NAME_VARIES: &str = "a <file_ref> has neither an <open_name> nor a <physical_name>, so its \
+    name would differ between units; add an <open_name>, and pass that to the program";
+
 /// The children of an element, by name. An empty child inside of one, such as `<OUTFILE_0/>`, is
 /// part of its text.
 pub(super) type Fields = BTreeMap<String, String>;
@@ -74,22 +78,39 @@ impl Template {
         file.unwrap_or(&mut self.settings)
     }
 
-    /// The logical name of each file, with its `<file_info>` if there is one.
-    pub(super) fn files(&self) -> Result<Vec<(&str, Option<&Fields>)>, &'static str> {
-        let mut files = Vec::new();
-        for (index, reference) in self.file_refs.iter().enumerate() {
-            let name = reference.get("open_name").filter(|it| !it.is_empty());
-            let name = name.ok_or("a <file_ref> has no <open_name>")?;
-            let is_match = |info: &&Fields| {
-                let pairs = [("file_number", "number"), ("file_name", "name")].into_iter();
-                let mut values = pairs.map(|(ours, its)| (reference.get(ours), info.get(its)));
-                values.any(|(ours, its)| ours.is_some() && ours == its)
-            };
-            let info = self.file_infos.iter().find(is_match).or_else(|| self.file_infos.get(index));
-            files.push((name.as_str(), info));
-        }
-        Ok(files)
+    /// The logical name of each input, with its `<file_info>` if there is one. BOINC pairs them by
+    /// their order, whatever their numbers.
+    pub(super) fn inputs<'a>(&'a self) -> Result<Vec<(&'a str, Option<&'a Fields>)>, &'static str> {
+        let input = |(index, reference): (usize, &'a Fields)| {
+            let info = self.file_infos.get(index);
+            match (value(reference, "open_name"), reference.contains_key("copy_file")) {
+                (Some(name), _) => Ok((name, info)),
+                (None, true) => {
+                    let name = info.and_then(|it| value(it, "physical_name"));
+                    Ok((name.ok_or(NAME_VARIES)?, info))
+                }
+                (None, false) => Err(NO_NAME),
+            }
+        };
+        self.file_refs.iter().enumerate().map(input).collect()
     }
+
+    /// The logical name of each output.
+    pub(super) fn outputs(&self) -> Result<Vec<&str>, &'static str> {
+        self.file_refs.iter().map(|it| value(it, "open_name").ok_or(NO_NAME)).collect()
+    }
+
+    /// Whether the inputs' numbers pair them differently than their order does.
+    pub(super) fn has_misleading_numbers(&self) -> bool {
+        self.file_refs.iter().zip(&self.file_infos).any(|(reference, info)| {
+            let numbers = value(reference, "file_number").zip(value(info, "number"));
+            numbers.is_some_and(|(wanted, found)| wanted != found)
+        })
+    }
+}
+
+fn value<'a>(fields: &'a Fields, name: &str) -> Option<&'a str> {
+    fields.get(name).map(String::as_str).filter(|it| !it.is_empty())
 }
 
 fn text_of(content: &str) -> String {
@@ -111,8 +132,26 @@ mod tests {
             <result><file_ref><file_name><OUTFILE_0/></file_name>
             <open_name> a&amp;b </open_name></file_ref><note>c & d</note></result>";
         let template = Template::parse(text, "result").unwrap();
-        assert_eq!(template.files().unwrap(), [("a&b", Some(&template.file_infos[1]))]);
+        assert_eq!(template.outputs().unwrap(), ["a&b"]);
         assert_eq!(template.settings, [("note".to_owned(), "c & d".to_owned())].into());
+    }
+
+    #[test]
+    fn inputs_are_paired_by_order_and_a_copy_needs_no_logical_name() {
+        let info = |name| {
+            format!(
+                "<file_info><number>0</number><physical_name>{name}</physical_name></file_info>"
+            )
+        };
+        let references = "<file_ref><file_number>0</file_number><copy_file/></file_ref>
+            <file_ref><file_number>0</file_number><open_name>second</open_name></file_ref>";
+        let text = format!("{}{}<workunit>{references}</workunit>", info("a"), info("b"));
+        let template = Template::parse(&text, "workunit").unwrap();
+        let infos = &template.file_infos;
+        assert_eq!(template.inputs().unwrap(), [("a", infos.first()), ("second", infos.last())]);
+        assert!(!template.has_misleading_numbers());
+        let swapped = text.replacen("<file_number>0", "<file_number>1", 1);
+        assert!(Template::parse(&swapped, "workunit").unwrap().has_misleading_numbers());
     }
 
     #[test]
