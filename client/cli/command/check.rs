@@ -11,10 +11,13 @@ mod format;
 mod heap;
 mod hints;
 mod hot_spots;
+mod missing_files;
 mod native;
 mod replicates;
 mod report;
+mod reruns;
 mod sample;
+mod sampler;
 mod save;
 mod scratch;
 mod show;
@@ -26,7 +29,6 @@ mod workflow;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use clap::Args;
@@ -36,7 +38,7 @@ use manyhands_console::signals::Signals;
 use manyhands_console::terminal::{Terminal, plain};
 use manyhands_core::job::manifest::Manifest;
 use manyhands_worker::guest;
-use manyhands_worker::sandbox::{Outcome, RunReport, Unit};
+use manyhands_worker::sandbox::{Diagnostics, Outcome, RunReport, Unit};
 
 use self::checkpoint::CheckpointRow;
 use self::compare::{Agreement, Rules};
@@ -44,7 +46,8 @@ use self::findings::{Findings, HEAP};
 use self::hot_spots::{Evidence, FLUSH_WARNING, HotSpotsRow};
 use self::native::NativeProgram;
 use self::report::CheckRow;
-use self::sample::{NativeRow, SampleRow};
+use self::sample::NativeRow;
+use self::sampler::Sampler;
 use self::save::save_outputs;
 use self::stage_row::StageRow;
 use self::workflow::{LocalWorkflow, blocking};
@@ -55,9 +58,6 @@ use crate::parse::parse_value;
 
 /// Maximum value of `--samples`.
 const SAMPLES_MAX: u32 = 1_000;
-
-/// Minimum time between the starts of two native runs, so that `time(NULL)` differs.
-const RERUN_GAP: Duration = Duration::from_millis(1_100);
 
 /// The exit code of a shell command that was interrupted.
 const INTERRUPTED: i32 = 130;
@@ -292,6 +292,21 @@ impl Check {
         })
     }
 
+    fn add_findings(
+        &self,
+        findings: &mut Findings,
+        (index, unit): (u32, &Unit),
+        run: &RunReport,
+        diagnostics: &Diagnostics,
+    ) {
+        findings.add(index, diagnostics, unit.limits.memory_bytes);
+        // After a success, a file beside the job file may only be an earlier run's output.
+        let has_failed = !matches!(run.outcome, Outcome::Success(_));
+        let folder = self.job_file.parent().filter(|_| has_failed);
+        findings
+            .add_missing(index, missing_files::warnings(diagnostics.missing_paths(), unit, folder));
+    }
+
     fn rules(&self) -> Rules {
         Rules {
             tolerance: self.tolerance,
@@ -327,8 +342,8 @@ impl Check {
             row
         };
         let mut findings = Findings::default();
-        findings.add(first, &diagnostics, unit.limits.memory_bytes);
         let mut run = runs.report.first.clone();
+        self.add_findings(&mut findings, (first, &unit), &run, &diagnostics);
         findings.add_cpu_time(first, run.usage.cpu_ms, unit.limits.cpu_ms);
         if let Outcome::Success(outputs) = &run.outcome
             && let Some(reason) = guest::unreturnable(&job.manifest, outputs)
@@ -364,7 +379,7 @@ impl Check {
                 let copy = unit.clone();
                 let diagnostics;
                 (run, diagnostics) = blocking(&compiled, move |it| it.run_once(copy)).await?;
-                findings.add(index, &diagnostics, unit.limits.memory_bytes);
+                self.add_findings(&mut findings, (index, &unit), &run, &diagnostics);
             }
             let agreement = sampler.compare(index, &unit, &run).await?;
             if agreement == Agreement::Different && !findings.has(HEAP) {
@@ -374,47 +389,6 @@ impl Check {
         let native =
             NativeRow::new(program.path.display().to_string(), sampler.rules, sampler.samples);
         Ok(row(findings, Some(native)))
-    }
-}
-
-/// Runs the native build on units and collects the comparisons.
-struct Sampler<'a> {
-    job: &'a Manifest,
-    program: &'a NativeProgram,
-    uses_boinc: bool,
-    rules: Rules,
-    save_folder: Option<PathBuf>,
-    terminal: Terminal,
-    samples: Vec<SampleRow>,
-}
-
-impl Sampler<'_> {
-    async fn compare(
-        &mut self,
-        index: u32,
-        unit: &Unit,
-        run: &RunReport,
-    ) -> Result<Agreement, Failure> {
-        if self.terminal.live() {
-            self.terminal.note(&format!("running unit {index} natively"));
-        }
-        let started = Instant::now();
-        let native = self.program.run(unit, self.job, self.uses_boinc).await?;
-        if let Some(folder) = &self.save_folder {
-            let folder = folder.join(format!("unit-{index}"));
-            let outputs = sample::job_outputs(run, self.job);
-            save_outputs(&folder.join("sandbox"), &outputs, &run.log, self.terminal)?;
-            save_outputs(&folder.join("native"), &native.outputs, &native.log, self.terminal)?;
-        }
-        let mut row = SampleRow::new(index, self.job, run, &native, &self.rules);
-        if row.agreement == Agreement::Different && row.both_succeeded() {
-            tokio::time::sleep_until((started + RERUN_GAP).into()).await;
-            let second = self.program.run(unit, self.job, self.uses_boinc).await?;
-            row.add_rerun([&native, &second], self.job, &self.rules);
-        }
-        let agreement = row.agreement;
-        self.samples.push(row);
-        Ok(agreement)
     }
 }
 

@@ -230,6 +230,50 @@ fn every_unit_and_output_that_differs_is_compared_with_a_second_native_run() {
 }
 
 #[test]
+fn varying_line_does_not_hide_a_real_difference() {
+    let project = Project::printing("", "pid 0\ninflow 1.5\n", "echo pid $$; echo inflow 1.6");
+    let parts = ["1 line differs, first at line 2", "first here, but not in 1 other line"];
+    assert!(!project.expect(NATIVE, 1, &parts).contains("also differs"));
+}
+
+#[test]
+fn largest_difference_is_shown_with_the_tolerance_that_passes() {
+    let script = "echo 1.00100; echo 2.0 3.9; echo 7.1";
+    let project = Project::printing("", "1.00000\n2.0 3.0\n7.0\n", script);
+    let parts = ["largest relative difference 2.3e-1 at line 2, column 5", "`--tolerance 3e-1`"];
+    project.expect(NATIVE, 1, &parts);
+    project.expect(&format!("{NATIVE} --tolerance 3e-1"), 0, &["within the tolerance"]);
+    let counts = Project::printing("", "1.0 5\n", "echo 1.1 6");
+    assert!(!counts.expect(NATIVE, 1, &["largest relative"]).contains("would accept"));
+}
+
+#[test]
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+fn run_without_fma_tells_rounding_from_other_causes() {
+    for (without_fma, expected) in [
+        ("1.5000", "the cause is rounding"),
+        ("1.9000", "the cause is probably rounding"),
+        ("1.0010", "but less"),
+        ("1.0000", "without FMA agrees with the first"),
+    ] {
+        let script =
+            format!("case $GLIBC_TUNABLES in *-FMA*) echo {without_fma};; *) echo 1.0; esac");
+        let text = Project::printing("", "1.5000\n", &script).expect(NATIVE, 1, &[]);
+        assert_eq!(text.contains(expected), is_x86_feature_detected!("fma"), "{text}");
+        assert_ne!(text.contains("--sanitize"), text.contains("the cause is"), "{text}");
+    }
+}
+
+#[test]
+fn long_log_is_shortened() {
+    let log = (1..=500).map(|it| it.to_string() + "\n").collect::<String>();
+    let project = Project::writing("", &[("2", &log)], "", "");
+    let text =
+        project.expect("check job.toml", 0, &[" 10\n", "… 470 more lines", " 481\n", " 500\n"]);
+    assert!(!text.contains(" 250\n"), "{text}");
+}
+
+#[test]
 fn difference_after_a_banner_is_shown() {
     let project = Project::printing("", "a\nb\nc\nd\n", r"printf 'banner\na\nb\nx\nd\n'");
     project.expect(

@@ -4,6 +4,7 @@
 
 /// The maximum number of distinct messages recorded per kind.
 const MESSAGES_MAX: usize = 100;
+const MISSING_PATHS_MAX: usize = 1_000;
 /// Longer messages are truncated.
 pub(crate) const MESSAGE_BYTES_MAX: usize = 1_000;
 
@@ -19,6 +20,8 @@ pub struct Diagnostics {
     pub hit_memory_limit: bool,
     /// The first file or folder that the guest could not create for lack of a working folder.
     pub denied_file: Option<String>,
+    /// The first paths that the guest looked for in vain, from the root folder.
+    pub(crate) missing_paths: Vec<String>,
 }
 
 /// A line `manyhands: KIND: TEXT` that the C library of `manyhands cc` wrote to descriptor 2.
@@ -43,6 +46,12 @@ impl LibraryMessage {
 }
 
 impl Diagnostics {
+    pub(crate) fn record_missing(&mut self, path: String) {
+        if self.missing_paths.len() < MISSING_PATHS_MAX && !self.missing_paths.contains(&path) {
+            self.missing_paths.push(path);
+        }
+    }
+
     /// Records the content of one write, if it is a library message.
     pub(crate) fn record(&mut self, bytes: &[u8]) {
         let Some(message) = LibraryMessage::parse(bytes) else { return };

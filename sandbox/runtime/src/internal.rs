@@ -2,7 +2,16 @@
 //!
 //! It gives the usual terms to released names that cannot be changed.
 
+use crate::diagnostics::Diagnostics;
 use crate::unit::{GuestEnvironment, Unit};
+
+impl Diagnostics {
+    /// The first paths that the guest looked for in vain, without their leading slash.
+    #[must_use]
+    pub fn missing_paths(&self) -> &[String] {
+        &self.missing_paths
+    }
+}
 
 impl Unit {
     /// The guest's environment variables and output patterns, if its sandbox profile has them.

@@ -6,12 +6,12 @@ mod align;
 mod tests;
 mod tokens;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use memchr::memmem::Finder;
 use serde::Serialize;
 
-use self::tokens::Token;
+use self::tokens::{Number, Token};
 
 /// An excerpt shows this many bytes before a difference, and this many in total.
 const EXCERPT_BEFORE_BYTES: usize = 36;
@@ -54,6 +54,75 @@ pub(super) struct Comparison {
     pub(super) lines_within_tolerance: u64,
     /// The largest difference among the lines that are within the tolerance.
     pub(super) relative_difference_max: f64,
+    /// The two floats that differ most, if they are beyond the tolerance.
+    pub(super) largest_difference: Option<LargestDifference>,
+    /// Whether no tolerance would help: words, integers or whole lines differ.
+    #[serde(skip)]
+    pub(super) has_other_difference: bool,
+    /// Lines that were not compared, because they vary between native runs.
+    pub(super) lines_varying: u64,
+    /// The numbers of the native output's lines that differ.
+    #[serde(skip)]
+    pub(super) native_lines: BTreeSet<u64>,
+}
+
+/// Where two floats differ most.
+#[derive(Debug, PartialEq, Serialize)]
+pub(super) struct LargestDifference {
+    pub(super) relative: f64,
+    #[serde(flatten)]
+    pub(super) place: Difference,
+}
+
+impl Comparison {
+    /// The largest relative difference of outputs that differ. It is 2, which no two floats exceed,
+    /// if more than floats differs.
+    pub(super) fn size(&self) -> f64 {
+        let largest = self.largest_difference.as_ref().filter(|_| !self.has_other_difference);
+        largest.map_or(2.0, |it| it.relative)
+    }
+
+    /// Records lines that differ. The two sides correspond line by line if they are equally long.
+    fn add_changed(
+        &mut self,
+        [a, b]: &[Vec<Line<'_>>; 2],
+        tolerance: f64,
+        varying: &BTreeSet<u64>,
+    ) {
+        self.native_lines.extend(b.iter().map(|line| line.number));
+        if a.len() != b.len() {
+            self.lines_different += a.len().max(b.len()) as u64;
+            self.has_other_difference = true;
+            return;
+        }
+        for (a, b) in a.iter().zip(b) {
+            if varying.contains(&b.number) {
+                self.lines_varying += 1;
+                continue;
+            }
+            self.lines_different += 1;
+            let measure = |p: &Number, q: &Number, offsets: [usize; 2]| {
+                if p.difference_within(q, tolerance).is_none() {
+                    self.add_numbers(p.difference_within(q, f64::INFINITY), [*a, *b], offsets);
+                }
+                true
+            };
+            let has_other_text = match_tokens(a.bytes, b.bytes, measure).is_err();
+            self.has_other_difference |= has_other_text;
+        }
+    }
+
+    fn add_numbers(&mut self, relative: Option<f64>, [a, b]: [Line<'_>; 2], at: [usize; 2]) {
+        let Some(relative) = relative else {
+            self.has_other_difference = true;
+            return;
+        };
+        if self.largest_difference.as_ref().is_none_or(|it| relative > it.relative) {
+            let (sandbox, native) = (Some(a.excerpt(at[0])), Some(b.excerpt(at[1])));
+            let place = Difference::Text { sandbox, native };
+            self.largest_difference = Some(LargestDifference { relative, place });
+        }
+    }
 }
 
 /// Where two outputs differ.
@@ -86,6 +155,16 @@ pub(super) struct Excerpt {
 
 /// Compares an output of the sandbox run with the same output of the native run.
 pub(super) fn compare(sandbox: &[u8], native: &[u8], rules: &Rules) -> Comparison {
+    compare_except(sandbox, native, rules, &BTreeSet::new())
+}
+
+/// Like [`compare`], without the lines of `native` that are `varying`, and their counterparts.
+pub(super) fn compare_except(
+    sandbox: &[u8],
+    native: &[u8],
+    rules: &Rules,
+    varying: &BTreeSet<u64>,
+) -> Comparison {
     let mut result = Comparison::default();
     if sandbox == native {
         return result;
@@ -107,6 +186,10 @@ pub(super) fn compare(sandbox: &[u8], native: &[u8], rules: &Rules) -> Compariso
         let (a, b) = (left.front(), right.front());
         let outcome = match (a, b) {
             (None, None) => break,
+            (Some(_), Some(b)) if varying.contains(&b.number) => {
+                result.lines_varying += 1;
+                Ok(None)
+            }
             (Some(a), Some(b)) if a.bytes == b.bytes => Ok(None),
             (Some(a), Some(b)) => compare_line(a.bytes, b.bytes, rules.tolerance).map(Some),
             _ => Err([0, 0]),
@@ -122,7 +205,9 @@ pub(super) fn compare(sandbox: &[u8], native: &[u8], rules: &Rules) -> Compariso
                 let gap = align::gap(&left, &right, |a, b| {
                     a.bytes == b.bytes || compare_line(a.bytes, b.bytes, rules.tolerance).is_ok()
                 });
-                result.lines_different += gap[0].max(gap[1]) as u64;
+                let changed = [(&left, gap[0]), (&right, gap[1])]
+                    .map(|(window, count)| Vec::from_iter(window.range(..count).copied()));
+                result.add_changed(&changed, rules.tolerance, varying);
                 let difference = || Difference::Text {
                     sandbox: a.map(|line| line.excerpt(at_a)),
                     native: b.map(|line| line.excerpt(at_b)),
@@ -217,8 +302,20 @@ fn escaped(bytes: &[u8]) -> String {
 /// Returns the largest relative difference of two lines that agree within `tolerance`, or else the
 /// offset of the first difference in each.
 fn compare_line(a: &[u8], b: &[u8], tolerance: f64) -> Result<f64, [usize; 2]> {
-    let (mut end_a, mut end_b) = (0, 0);
     let mut largest = 0.0_f64;
+    let is_within = |p: &Number, q: &Number, _| {
+        p.difference_within(q, tolerance).inspect(|it| largest = largest.max(*it)).is_some()
+    };
+    match_tokens(a, b, is_within).map(|()| largest)
+}
+
+/// Fails with the offsets of the first difference that is not in two numbers which `accepts`.
+fn match_tokens(
+    a: &[u8],
+    b: &[u8],
+    mut accepts: impl FnMut(&Number, &Number, [usize; 2]) -> bool,
+) -> Result<(), [usize; 2]> {
+    let (mut end_a, mut end_b) = (0, 0);
     let mut follows_number = false;
     while end_a < a.len() || end_b < b.len() {
         let (x, y) = (Token::at(a, end_a), Token::at(b, end_b));
@@ -227,7 +324,9 @@ fn compare_line(a: &[u8], b: &[u8], tolerance: f64) -> Result<f64, [usize; 2]> {
                 let same = common_prefix(x.text, y.text);
                 return Err([x.start + same, y.start + same]);
             };
-            largest = largest.max(p.difference_within(&q, tolerance).ok_or([x.start, y.start])?);
+            if !accepts(&p, &q, [x.start, y.start]) {
+                return Err([x.start, y.start]);
+            }
         }
         // Compilers pad numbers differently. A tab may separate an empty column, so it counts.
         let tabs = |token: &Token<'_>| memchr::memchr_iter(b'\t', token.padding).count();
@@ -239,5 +338,5 @@ fn compare_line(a: &[u8], b: &[u8], tolerance: f64) -> Result<f64, [usize; 2]> {
         follows_number = x.is_number;
         (end_a, end_b) = (x.start + x.text.len(), y.start + y.text.len());
     }
-    Ok(largest)
+    Ok(())
 }

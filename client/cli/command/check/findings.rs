@@ -10,9 +10,13 @@ use manyhands_worker::sandbox::Diagnostics;
 use serde::Serialize;
 
 pub(super) const HEAP: &str = "heap";
+const MISSING: &str = "missing";
 const MEMORY: &str = "memory";
 const SANITIZER: &str = "sanitizer";
 const STUB: &str = "stub";
+
+/// How the reports of the calls that start a program begin.
+const PROCESS_CALLS: [&str; 5] = ["system:", "popen:", "exec:", "fork:", "posix_spawn:"];
 
 /// The distinct findings of all units that ran.
 #[derive(Debug, Default, Serialize)]
@@ -27,7 +31,7 @@ pub(super) struct Findings {
 
 #[derive(Debug, Serialize)]
 struct Finding {
-    /// `stub`, `sanitizer`, `memory`, `heap`, `file`, `time` or `replicates`.
+    /// `stub`, `sanitizer`, `memory`, `heap`, `file`, `missing`, `time` or `replicates`.
     kind: &'static str,
     text: String,
     /// The first unit that had it.
@@ -57,11 +61,20 @@ impl Findings {
         let messages = messages.filter(|it| it.kind != MEMORY || !diagnostics.hit_memory_limit);
         let messages = messages.map(|it| (it.kind, it.text.clone()));
         for (kind, text) in messages.chain(memory_finding).chain(file_finding) {
-            if !self.findings.iter().any(|finding| finding.kind == kind && finding.text == text) {
-                self.findings.push(Finding { kind, text, unit });
-            }
+            self.add_once(Finding { kind, text, unit });
         }
         self.findings_truncated |= diagnostics.is_truncated;
+    }
+
+    fn add_once(&mut self, new: Finding) {
+        if !self.findings.iter().any(|it| it.kind == new.kind && it.text == new.text) {
+            self.findings.push(new);
+        }
+    }
+
+    /// Adds the warnings about files that `unit` did not find.
+    pub(super) fn add_missing(&mut self, unit: u32, warnings: Vec<String>) {
+        warnings.into_iter().for_each(|text| self.add_once(Finding { kind: MISSING, text, unit }));
     }
 
     /// Adds a warning if `unit` took longer than the job allows.
@@ -98,6 +111,7 @@ impl Findings {
     /// Points to a finding that could explain a difference from the native program.
     pub(super) fn cause_hint(&self) -> Option<&'static str> {
         let hints = [
+            (MISSING, "the missing files in the warnings above may cause the difference"),
             (STUB, "the unsupported calls in the warnings above may cause the difference"),
             (HEAP, "the warning about the heap may explain the difference"),
         ];
@@ -123,6 +137,15 @@ impl Findings {
         }
         if self.findings_truncated {
             terminal.line(&format!("{} further warnings were not recorded", label("warning")))?;
+        }
+        let starts_program = |it: &Finding| {
+            it.kind == STUB && PROCESS_CALLS.iter().any(|call| it.text.starts_with(call))
+        };
+        if self.findings.iter().any(starts_program) {
+            terminal.note(
+                "hint: `system` runs only file commands, such as mkdir, rm, cp, mv, touch and cat. \
+                 For other programs, use a native job: `command` and `image` in the job file",
+            );
         }
         if self.has(STUB) {
             terminal.note(

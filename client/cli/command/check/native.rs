@@ -80,12 +80,14 @@ impl NativeProgram {
         Ok(Self { path: std::path::absolute(path)? })
     }
 
-    /// Runs `unit` in a new scratch folder. Dropping the future kills the program.
+    /// Runs `unit` in a new scratch folder, with further `variables`. Dropping the future kills the
+    /// program.
     pub(super) async fn run(
         &self,
         unit: &Unit,
         job: &Manifest,
         uses_boinc: bool,
+        variables: &[(&str, &str)],
     ) -> Result<NativeRun, Failure> {
         let scratch_error = |error: io::Error| {
             Failure::failed(format!("cannot use the scratch folder: {}", advice::file(&error)))
@@ -95,6 +97,7 @@ impl NativeProgram {
             scratch.add_input(name, &bytes).map_err(scratch_error)?;
         }
         let mut command = self.command(unit, job, &scratch).map_err(scratch_error)?;
+        command.envs(variables.iter().copied());
         let cpu_before = children_cpu();
         let started = Instant::now();
         let mut process = Process::spawn(&mut command).map_err(|error| {

@@ -24,6 +24,12 @@ const SANITIZE_HINT: &str = "build with `manyhands cc --sanitize` to find bad po
     -m32, overflows of `long`. Math functions may differ in the last bit, which a random search or \
     a chaotic system amplifies. If the differences are harmless, allow them with \
     `--ignore`, `--mask`, `--skip` or `--tolerance`";
+const ROUNDING_HINT: &str = "the cause is rounding: on a processor without FMA, the native program \
+    gives the sandbox's results. The program amplifies the last bit of math functions, as it does \
+    between two processors, so neither result is more correct";
+const LIKELY_ROUNDING_HINT: &str = "the cause is probably rounding: without FMA, the native \
+    results change about as much. The program amplifies the last bit of math functions, as it \
+    would between two processors";
 const ORDER_HINT: &str = "the order in which arguments are evaluated may cause the difference: in \
     the calls listed above, compute the arguments in separate statements, last one first";
 const SCRATCH_HINT: &str = "the native program runs in a scratch folder: `/in` and `/out` work in \
@@ -53,8 +59,21 @@ pub(super) struct SampleRow {
     pub(super) outputs: Vec<FileRow>,
     /// Whether a second native run agreed with the first. Only mismatching units are rerun.
     pub(super) native_is_repeatable: Option<bool>,
+    /// What a native run without fused multiply-add gave, if there was one.
+    pub(super) without_fma: Option<WithoutFma>,
     /// The end of the native program's standard error, if it failed.
     pub(super) native_log: Option<String>,
+}
+
+/// How a native run without fused multiply-add compares with the other runs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum WithoutFma {
+    EqualsSandbox,
+    /// It differs from the usual native run about as much as the sandbox does.
+    DiffersAsMuch,
+    DiffersLess,
+    Unchanged,
 }
 
 /// The outcome of the sandbox run or the native run.
@@ -77,6 +96,9 @@ pub(super) struct FileRow {
     pub(super) native_bytes: Option<u64>,
     /// Whether a second native run, if there was one and it succeeded, agreed on this output.
     pub(super) native_is_repeatable: Option<bool>,
+    /// Whether it differs in a place on which the native runs agree. Then `comparison` leaves out
+    /// the other places.
+    pub(super) has_repeatable_difference: bool,
     #[serde(flatten)]
     pub(super) comparison: Comparison,
 }
@@ -136,6 +158,7 @@ pub(super) fn compare_outputs(
             sandbox_bytes: a.map(|bytes| bytes.len() as u64),
             native_bytes: b.map(|bytes| bytes.len() as u64),
             native_is_repeatable: None,
+            has_repeatable_difference: false,
             comparison: match a.zip(b) {
                 Some((a, b)) => compare(a, b, rules),
                 None => Comparison { agreement: Agreement::Different, ..Comparison::default() },
@@ -174,27 +197,21 @@ impl SampleRow {
             (Agreement::Different, Vec::new())
         };
         let native_log = native.failure.is_some().then(|| native_run.log.clone());
-        Self { unit, agreement, sandbox, native, outputs, native_is_repeatable: None, native_log }
+        Self {
+            unit,
+            agreement,
+            sandbox,
+            native,
+            outputs,
+            native_is_repeatable: None,
+            without_fma: None,
+            native_log,
+        }
     }
 
-    /// Records which outputs differ between two native runs.
-    pub(super) fn add_rerun(
-        &mut self,
-        [first, second]: [&NativeRun; 2],
-        job: &Manifest,
-        rules: &Rules,
-    ) {
-        if second.failure.is_some() {
-            self.native_is_repeatable = Some(false);
-            return;
-        }
-        let files = compare_outputs(&first.outputs, &second.outputs, job, rules);
-        let different = files.iter().filter(|it| it.comparison.agreement == Agreement::Different);
-        let different: BTreeSet<&String> = different.map(|file| &file.name).collect();
-        self.native_is_repeatable = Some(different.is_empty());
-        for file in &mut self.outputs {
-            file.native_is_repeatable = Some(!different.contains(&file.name));
-        }
+    /// Whether an output differs in a place on which two native runs agree.
+    pub(super) fn has_repeatable_difference(&self) -> bool {
+        self.outputs.iter().any(|file| file.has_repeatable_difference)
     }
 
     /// Whether there was nothing to compare.
@@ -269,21 +286,43 @@ impl NativeRow {
         }
         let different = || self.samples.iter().filter(|it| it.agreement == Agreement::Different);
         let is_unrepeatable = different().any(|it| it.native_is_repeatable == Some(false));
-        let has_repeatable_difference = different().flat_map(|it| &it.outputs).any(|file| {
-            file.comparison.agreement == Agreement::Different
-                && file.native_is_repeatable == Some(true)
-        });
+        let repeatable = || different().filter(|it| it.has_repeatable_difference());
+        let all_are = |kinds: &[WithoutFma]| {
+            let is_such = |it: &SampleRow| it.without_fma.is_some_and(|it| kinds.contains(&it));
+            repeatable().next().is_some() && repeatable().all(is_such)
+        };
+        // Otherwise, another cause may hide behind the rounding.
+        let is_proven = all_are(&[WithoutFma::EqualsSandbox]);
+        let is_rounding = all_are(&[WithoutFma::EqualsSandbox, WithoutFma::DiffersAsMuch]);
+        let is_open = repeatable().next().is_some() && !is_proven;
+        let tolerance = self.tolerance_hint();
         let hints = [
+            is_rounding.then_some(if is_proven { ROUNDING_HINT } else { LIKELY_ROUNDING_HINT }),
             is_unrepeatable.then_some(UNREPEATABLE_HINT),
-            cause_hint,
-            (has_repeatable_difference && has_unordered_call).then_some(ORDER_HINT),
-            (has_repeatable_difference && cause_hint.is_none()).then_some(SANITIZE_HINT),
+            cause_hint.filter(|_| !is_proven),
+            (is_open && has_unordered_call).then_some(ORDER_HINT),
+            (is_open && !is_rounding && cause_hint.is_none()).then_some(SANITIZE_HINT),
+            tolerance.as_deref(),
         ];
         let units: Vec<String> = different().map(|sample| sample.unit.to_string()).collect();
         let (plural, units) = (if units.len() == 1 { "" } else { "s" }, units.join(", "));
         let message = format!("the sandbox and the native program differ on unit{plural} {units}");
         Err(hints::failure(message, hints))
     }
+
+    /// Names the tolerance that would accept the repeatable differences, if all are in floats.
+    fn tolerance_hint(&self) -> Option<String> {
+        let files = self.samples.iter().flat_map(|it| &it.outputs);
+        let sizes = files.filter(|it| it.has_repeatable_difference).map(|it| it.comparison.size());
+        let tolerance = passing_tolerance(sizes.reduce(f64::max)?)?;
+        Some(format!("`--tolerance {tolerance:e}` would accept the differences in numbers"))
+    }
+}
+
+/// The next number above `relative` that has one significant digit, if that is below 1.
+fn passing_tolerance(relative: f64) -> Option<f64> {
+    let candidates = (-20..0).flat_map(|power| (1..=9).map(move |it| format!("{it}e{power}")));
+    candidates.filter_map(|it| it.parse().ok()).find(|it| *it >= relative)
 }
 
 #[cfg(test)]

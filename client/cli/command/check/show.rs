@@ -12,6 +12,11 @@ use super::report::{CallRow, CheckRow, LongDoubleRow, PreparedRow, verdict};
 use super::{show_checkpoint, show_native};
 use crate::plural::counted;
 
+/// How much of the log is shown.
+const LOG_HEAD_LINES: usize = 10;
+const LOG_TAIL_LINES: usize = 20;
+const LOG_LINE_CHARS_MAX: usize = 400;
+
 pub(super) fn show(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
     show_run(terminal, row)?;
     if let Some(native) = &row.native {
@@ -86,13 +91,28 @@ fn show_run(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
     for (number, line) in row.printed.iter().enumerate() {
         field(if number == 0 { "printed" } else { "" }, &sanitise(line))?;
     }
-    for (number, line) in row.findings.strip_from(&row.log).trim_end().lines().enumerate() {
-        field(if number == 0 { "log" } else { "" }, &sanitise(line))?;
+    for (number, line) in shorten(&row.findings.strip_from(&row.log)).iter().enumerate() {
+        field(if number == 0 { "log" } else { "" }, line)?;
     }
     for (number, call) in row.stack.iter().enumerate() {
         field(if number == 0 { "stack" } else { "" }, call)?;
     }
     Ok(())
+}
+
+/// The first and the last lines of a log.
+fn shorten(log: &str) -> Vec<String> {
+    let line = |text: &str| {
+        let text = sanitise(text);
+        let cut = text.char_indices().nth(LOG_LINE_CHARS_MAX);
+        cut.map_or_else(|| text.clone(), |(end, _)| format!("{}…", &text[..end]))
+    };
+    let mut lines: Vec<String> = log.trim_end().lines().map(line).collect();
+    if let Some(omitted @ 2..) = lines.len().checked_sub(LOG_HEAD_LINES + LOG_TAIL_LINES) {
+        let note = format!("… {omitted} more lines, which `--keep FOLDER` saves");
+        lines.splice(LOG_HEAD_LINES..LOG_HEAD_LINES + omitted, [note]);
+    }
+    lines
 }
 
 fn show_argument_order(terminal: Terminal, calls: &[String]) -> Result<(), Failure> {

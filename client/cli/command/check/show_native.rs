@@ -7,7 +7,8 @@ use manyhands_core::base::time::Span;
 
 use super::compare::{Agreement, Comparison, Difference, Excerpt};
 use super::format::{field, sanitise, thousands};
-use super::sample::{FileRow, NativeRow, SampleRow};
+use super::sample::{FileRow, NativeRow, SampleRow, WithoutFma};
+use crate::plural::counted;
 
 /// Limits on the text output for each unit. `--json` prints everything.
 const FILES_SHOWN_MAX: usize = 5;
@@ -82,10 +83,7 @@ fn outputs(sample: &SampleRow) -> Vec<String> {
     let mut lines = Vec::new();
     for row in files.clone().take(FILES_SHOWN_MAX) {
         lines.extend(file(row));
-        lines.extend(row.native_is_repeatable.map(|is_repeatable| {
-            let verb = if is_repeatable { "agrees with" } else { "also differs from" };
-            format!("  a second native run {verb} the first")
-        }));
+        lines.extend(second_run(row));
     }
     if let more @ 1.. = files.count().saturating_sub(FILES_SHOWN_MAX) {
         lines.push(format!("and {more} more; `--json` lists them"));
@@ -95,7 +93,28 @@ fn outputs(sample: &SampleRow) -> Vec<String> {
     {
         lines.push("a second native run failed".to_owned());
     }
+    lines.extend(sample.without_fma.map(|result| {
+        let text = match result {
+            WithoutFma::EqualsSandbox => "agrees with the sandbox",
+            WithoutFma::DiffersAsMuch => "differs from the first about as much",
+            WithoutFma::DiffersLess => "differs from the first too, but less",
+            WithoutFma::Unchanged => "agrees with the first",
+        };
+        format!("a native run without FMA {text}")
+    }));
     lines
+}
+
+fn second_run(file: &FileRow) -> Option<String> {
+    let text = match (file.native_is_repeatable?, file.has_repeatable_difference) {
+        (true, _) => "agrees with the first".to_owned(),
+        (false, false) => "also differs from the first".to_owned(),
+        (false, true) => {
+            let varying = counted(file.comparison.lines_varying, "other line");
+            format!("agrees with the first here, but not in {varying}")
+        }
+    };
+    Some(format!("  a second native run {text}"))
 }
 
 fn file(file: &FileRow) -> Vec<String> {
@@ -126,7 +145,11 @@ fn file(file: &FileRow) -> Vec<String> {
             let next = file.comparison.next_difference.iter();
             let next = next
                 .flat_map(|next| excerpts("  after extra or missing lines, next difference", next));
-            excerpts(&heading, first).into_iter().chain(next).collect()
+            let largest = file.comparison.largest_difference.iter().flat_map(|it| {
+                let heading = format!("  largest relative difference {:.1e}", it.relative);
+                if it.place == *first { vec![heading] } else { excerpts(&heading, &it.place) }
+            });
+            excerpts(&heading, first).into_iter().chain(next).chain(largest).collect()
         }
     }
 }

@@ -38,7 +38,11 @@ impl HostState {
         flags: u32,
         new_fd: u32,
     ) -> Result<(), Fault> {
-        let resolved = self.resolve_path(memory, directory, lookup, path, path_length)?;
+        let resolved = self.resolve_path(memory, directory, lookup, path, path_length);
+        if oflags & CREATE == 0 {
+            self.diagnose_missing(&resolved, directory, || memory.text(path, path_length));
+        }
+        let resolved = resolved?;
         if oflags & TRUNCATE != 0 && self.rights(directory)?.base & SET_SIZE == 0 {
             return Err(Errno::NOTCAPABLE.into());
         }
@@ -99,7 +103,9 @@ impl HostState {
         path_length: u32,
         status: u32,
     ) -> Result<(), Fault> {
-        let resolved = self.resolve_path(memory, directory, lookup, path, path_length)?;
+        let resolved = self.resolve_path(memory, directory, lookup, path, path_length);
+        self.diagnose_missing(&resolved, directory, || memory.text(path, path_length));
+        let resolved = resolved?;
         let bytes = self.node_status(resolved.node.ok_or(Errno::NOENT)?)?;
         Ok(memory.write(status, &bytes)?)
     }
@@ -160,6 +166,24 @@ impl HostState {
             self.release(replaced);
         }
         Ok(())
+    }
+
+    /// Records a path that does not exist, if it is relative to a preopened directory.
+    fn diagnose_missing<T: AsRef<str>>(
+        &mut self,
+        resolved: &Result<ResolvedPath, Errno>,
+        directory: u32,
+        path: impl FnOnce() -> Result<T, Errno>,
+    ) {
+        if let Some(diagnostics) = &mut self.diagnostics
+            && resolved.as_ref().map_or_else(|it| *it == Errno::NOENT, |it| it.node.is_none())
+            && let Ok(Some(base)) =
+                self.descriptors.directory(directory).map(OpenDirectory::preopened_name)
+            && let Ok(path) = path()
+        {
+            let path = format!("{base}/{}", path.as_ref());
+            diagnostics.record_missing(path.trim_start_matches('/').to_owned());
+        }
     }
 
     /// Records an attempt to create an entry in the root when there is no working folder.

@@ -1,0 +1,92 @@
+//! Tells from further native runs which differences are noise, and which are rounding.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use manyhands_core::job::manifest::Manifest;
+
+use super::compare::{Agreement, Comparison, Rules, compare_except};
+use super::native::NativeRun;
+use super::sample::{SampleRow, WithoutFma, compare_outputs};
+use super::scratch::{Outputs, output_name};
+
+/// Rounding explains a difference if it can cause one that is at most this many times smaller.
+const ROUNDING_FACTOR: f64 = 100.0;
+
+/// A unit's first runs, and what a second native run has shown.
+pub(super) struct Reruns<'a> {
+    sandbox: Outputs,
+    native: &'a Outputs,
+    job: &'a Manifest,
+    rules: &'a Rules,
+    /// The outputs that vary between native runs, each with those lines of the first run. An output
+    /// without lines varies as a whole. `None` if the second run failed.
+    noise: Option<BTreeMap<String, BTreeSet<u64>>>,
+}
+
+impl<'a> Reruns<'a> {
+    pub(super) fn new(
+        sandbox: Outputs,
+        first: &'a NativeRun,
+        second: &NativeRun,
+        (job, rules): (&'a Manifest, &'a Rules),
+    ) -> Self {
+        let noise = second.failure.is_none().then(|| {
+            let files = compare_outputs(&second.outputs, &first.outputs, job, rules).into_iter();
+            let files = files.filter(|it| it.comparison.agreement == Agreement::Different);
+            files.map(|it| (it.name, it.comparison.native_lines)).collect()
+        });
+        Self { sandbox, native: &first.outputs, job, rules, noise }
+    }
+
+    /// Marks the outputs that vary. If one also differs in other lines, it shows those instead.
+    pub(super) fn separate_noise(&self, row: &mut SampleRow) {
+        row.native_is_repeatable = Some(self.noise.as_ref().is_some_and(BTreeMap::is_empty));
+        let Some(noise) = &self.noise else { return };
+        let mut repeatable = self.differences(&self.sandbox, self.native);
+        for file in &mut row.outputs {
+            let comparison = repeatable.remove(&file.name);
+            file.native_is_repeatable = Some(!noise.contains_key(&file.name));
+            file.has_repeatable_difference = comparison.is_some();
+            if let Some(comparison) = comparison {
+                file.comparison = comparison;
+            }
+        }
+    }
+
+    /// What a native run without FMA says about the sample's repeatable differences.
+    pub(super) fn judge(&self, row: &SampleRow, run: &NativeRun) -> Option<WithoutFma> {
+        if run.failure.is_some() {
+            return None;
+        }
+        if self.differences(&self.sandbox, &run.outputs).is_empty() {
+            return Some(WithoutFma::EqualsSandbox);
+        }
+        let changes = self.differences(&run.outputs, self.native);
+        let is_explained = |name: &String, size: f64| {
+            changes.get(name).is_some_and(|it| it.size() * ROUNDING_FACTOR >= size)
+        };
+        let mut files = row.outputs.iter().filter(|it| it.has_repeatable_difference);
+        Some(match files.all(|it| is_explained(&it.name, it.comparison.size())) {
+            true => WithoutFma::DiffersAsMuch,
+            false if changes.is_empty() => WithoutFma::Unchanged,
+            false => WithoutFma::DiffersLess,
+        })
+    }
+
+    /// The outputs that differ apart from their noise. `native` has the lines that it refers to.
+    fn differences(&self, other: &Outputs, native: &Outputs) -> BTreeMap<String, Comparison> {
+        let text = |outputs: &Outputs, name: &str| {
+            outputs.iter().find(|it| output_name(it.0) == name).map(|it| it.1.clone())
+        };
+        let files = compare_outputs(other, native, self.job, self.rules).into_iter();
+        let files = files.filter_map(|file| match self.noise.as_ref()?.get(&file.name) {
+            None => Some((file.name, file.comparison)),
+            Some(lines) if lines.is_empty() => None,
+            Some(lines) => {
+                let (other, native) = (text(other, &file.name)?, text(native, &file.name)?);
+                Some((file.name, compare_except(&other, &native, self.rules, lines)))
+            }
+        });
+        files.filter(|(_, it)| it.agreement == Agreement::Different).collect()
+    }
+}
