@@ -175,7 +175,9 @@ pub(crate) fn meson_probes_find_the_platform() -> Result<(), String> {
         cc = meson.get_compiler('c')
         assert(cc.has_header('unistd.h') and not cc.has_header('absent.h'))
         assert(cc.has_function('strdup') and not cc.has_function('absent'))
-        executable('program', 'main.c', c_args: '-DSIZE=@0@'.format(cc.sizeof('long')))",
+        assert(cc.run('int main(void) { return 7; }').returncode() == 7)
+        executable('program', 'main.c', c_args: '-DSIZE=@0@'.format(cc.sizeof('long')),
+                   dependencies: dependency('openmp'))",
     );
     folder.write("main.c", "int main(void) { return SIZE; }");
     let setup = "meson setup --cross-file $($M cc --print-env | sed -n '$s/.* //p') build";
@@ -331,11 +333,10 @@ pub(crate) fn code_that_assumes_a_64_bit_long_is_fixed_or_reported() -> Result<(
             show(big);
         }"#,
     );
-    for abi in ["-m64", "-m32"] {
-        assert_eq!(
-            folder.shell(&format!("$M cc {abi} -w formats.c -o formats")),
-            (0, String::new())
-        );
+    let notes = ["./show.h, to read line 1", "formats.c, to read lines 6, 7"]
+        .map(|it| format!("manyhands cc: note: compiled an edited copy of {it} as GCC does\n"));
+    for (abi, output) in [("-m64", String::new()), ("-m32", notes.concat())] {
+        assert_eq!(folder.shell(&format!("$M cc {abi} -w formats.c -o formats")), (0, output));
         assert_eq!(folder.manyhands("cc-run formats"), "  5000000000|1|-1|1|5000000000\n");
     }
     let in_macro = "#define SHOW(n) printf(\"%ld\", n)\nint main(void) { SHOW(1LL); }";

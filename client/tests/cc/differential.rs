@@ -150,7 +150,7 @@ impl Program {
         fs::create_dir(&folder).unwrap();
         let words = |key| self.settings(key).flat_map(str::split_whitespace);
         let mut build = Command::new(compiler[0]);
-        build.args(&compiler[1..]).arg("-O2").args(words("flags:")).arg(&self.path);
+        build.args(&compiler[1..]).arg("-O2").arg(&self.path).args(words("flags:"));
         let built = build.args(["-lm", "-o"]).arg(&binary).output().unwrap();
         assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
         let line: Vec<&str> = runner.iter().copied().chain(binary.to_str()).collect();

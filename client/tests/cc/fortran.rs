@@ -17,6 +17,7 @@ pub(crate) const TESTS: &[(&str, Test)] = trials!(
     fortran_legacy_code_equals_gfortran,
     fortran_with_c_equals_gfortran,
     fortran_openmp_equals_gfortran,
+    fortran_commands_equal_gfortran,
     fortran_files_are_shared_with_a_native_build,
     fortran_locals_keep_values_that_old_code_needs,
     fortran_block_data_is_taken_from_an_archive_and_padded,
@@ -68,6 +69,10 @@ fn fortran_with_c_equals_gfortran() -> Result<(), String> {
 
 fn fortran_openmp_equals_gfortran() -> Result<(), String> {
     equals_gfortran("openmp", "-fopenmp -fcheck=bounds")
+}
+
+fn fortran_commands_equal_gfortran() -> Result<(), String> {
+    equals_gfortran("commands", "")
 }
 
 fn fortran_files_are_shared_with_a_native_build() -> Result<(), String> {

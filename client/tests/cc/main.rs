@@ -90,6 +90,9 @@ const TESTS: &[(&str, Test)] = trials!(
     tutorial::tutorial_ends_with_verified_results,
     c_program_uses_threads_and_files,
     check_compares_a_c_program_with_its_native_build,
+    check_names_a_missing_file_and_the_input_that_adds_it,
+    edited_copy_of_a_source_is_announced,
+    parser_of_shell_commands_survives_fuzzing,
     cxx_program_uses_the_standard_library,
     threaded_program_resumes_from_a_checkpoint,
     static_library_and_partial_link_work,
@@ -199,6 +202,35 @@ fn c_program_uses_threads_and_files() -> Result<(), String> {
     );
     folder.manyhands("cc -Werror=all -o program program.c -lm -lpthread");
     assert_eq!(folder.manyhands("cc-run program last"), "last 42 -1 0.500\n");
+    Ok(())
+}
+
+fn check_names_a_missing_file_and_the_input_that_adds_it() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write("helium.dat", "0.245\n");
+    let source = r#"#include <stdio.h>
+        int main(void) { FILE *table = fopen(TABLE, "r"); return !table || getc(table) != '0'; }"#;
+    folder.write("a.c", source);
+    folder.write("job.toml", "name = 'a'\nmodule = 'a.out'\n");
+    let build = r#"$M cc -DTABLE="\"$PWD/helium.dat\"" a.c; $M check job.toml >log || cat log"#;
+    folder.expect(build, 0, "helium.dat`, which the native program can open here");
+    let add = r#"echo "input = [$(grep -o '{ file = [^}]*}' log)]" >>job.toml; $M check job.toml"#;
+    folder.expect(add, 0, "✓ two runs gave identical results");
+    Ok(())
+}
+
+fn edited_copy_of_a_source_is_announced() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write("a.c", "int main(void) {\n unsigned a = 0;\n asm(\"cpuid\" : \"+a\"(a));\n}");
+    folder.expect("$M cc a.c", 0, "compiled an edited copy of a.c, to read line 3 as GCC does");
+    Ok(())
+}
+
+fn parser_of_shell_commands_survives_fuzzing() -> Result<(), String> {
+    needs_programs("gcc")?;
+    let source = concat!(env!("CARGO_MANIFEST_DIR"), "/../toolchain/libc/tests/shell_syntax.c");
+    let build = format!("gcc -fsanitize=address,undefined -fno-sanitize-recover=all '{source}'");
+    Folder::new()?.expect(&format!("{build} && ./a.out && echo passed"), 0, "passed");
     Ok(())
 }
 

@@ -63,6 +63,10 @@ void manyhands_stub(const char *text);
         if (!is_reported) is_reported = 1, manyhands_stub(text);                                   \
     } while (0)
 
+/* Runs a command line of everyday file commands, and returns its exit code. Returns -1, and runs
+ * nothing, if the line has anything else. Only the 64-bit library has it. */
+int manyhands_run_commands(const char *line);
+
 /* An optional hook that runs when the program exits normally. */
 extern void (*manyhands_at_end)(void);
 

@@ -33,7 +33,13 @@ OURS int execle(const char *path, const char *first, ...) { return execute(); }
 
 /* A null command asks whether there is a shell. */
 OURS int system(const char *command) {
+#ifdef __wasm64__
+    if (command == NULL) return 1;
+    int code = manyhands_run_commands(command);
+    if (code >= 0) return code << 8;
+#else
     if (command == NULL) return 0;
+#endif
     char text[200];
     snprintf(text, sizeof text, "system: fails with ENOSYS and does not run `%.*s`", 120, command);
     for (char *at = text; *at != '\0'; at++) {

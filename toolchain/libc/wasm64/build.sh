@@ -267,7 +267,7 @@ compile_flang_runtime() {
     cp flang/include/flang/ISO_Fortran_binding.h "$include"
     cd flang-rt/lib/runtime
     rm -f {buffer,connection,descriptor-io,edit-*,extensions,file,format,io*,main,namelist}.cpp \
-        {*unit*,random,stop,complex-powi,findloc}.cpp
+        {*unit*,random,stop,complex-powi,execute,findloc}.cpp
     # These take minutes to compile, and flang always generates their loops itself.
     rm -f {dot-product,matmul*}.cpp
     # The same goes for the usual cases of the reductions.

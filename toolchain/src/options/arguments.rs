@@ -71,6 +71,9 @@ const DEFINITIONS: [&str; 4] = [
 const OPTIONS_64: [&str; 4] =
     ["-D__linux__=1", "-D__linux=1", "-D__gnu_linux__=1", "-stdlib=libstdc++"];
 
+/// The version of OpenMP that GCC 12 claims. Older Mesons do not know clang's.
+const GCC_OPENMP: [&str; 2] = ["-U_OPENMP", "-D_OPENMP=201511"];
+
 /// Older spellings, which GCC defines unless it follows a standard strictly.
 const GNU_MACROS: [&str; 2] = ["-Dlinux=1", "-Dunix=1"];
 
@@ -130,6 +133,10 @@ pub fn plan(language: Language, args: &[OsString], target: Target<'_>) -> Result
     let mut arguments = platform(language, target);
     if abi == Abi::Lp64 && !texts.iter().any(|it| matches_any("-ansi -std=c* -std=iso*", it)) {
         arguments.extend(GNU_MACROS.map(OsString::from));
+    }
+    let openmp = texts.iter().rfind(|it| matches_any("-fopenmp -fopenmp=* -fno-openmp", it));
+    if abi == Abi::Lp64 && openmp.is_some_and(|it| *it != "-fno-openmp") {
+        arguments.extend(GCC_OPENMP.map(OsString::from));
     }
     if !invocation.has_opt_level {
         arguments.push("-O2".into());

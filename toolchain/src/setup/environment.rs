@@ -178,6 +178,7 @@ impl Environment {
              cpp = ['{program}', 'c++']\n\
              fortran = ['{program}', 'fc']\n\
              ar = '{archiver}'\n\
+             exe_wrapper = ['{program}', 'cc-run']\n\
              pkgconfig = 'pkg-config'\n\
              pkg-config = 'pkg-config'\n\
              [properties]\n\

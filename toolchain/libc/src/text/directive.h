@@ -22,6 +22,9 @@ static inline enum length parse_length(const char **format) {
     case 'h': return **format == 'h' ? (++*format, CHAR) : SHORT;
     case 'l': return **format == 'l' ? (++*format, LONG_LONG) : LONG;
     case 'z': case 'Z': case 't': return LONG;
+#ifdef __wasm64__
+    case 'Q': /* For <quadmath.h>. */
+#endif
     case 'L': case 'q': case 'j': return LONG_LONG;
     default: return --*format, PLAIN;
     }

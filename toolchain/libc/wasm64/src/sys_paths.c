@@ -31,6 +31,7 @@ static int resolve(int *at, const char **path, char buffer[PATH_MAX], bool creat
         if (creates_file) manyhands_claim_for_file(buffer);
         manyhands_avoid_folder(*at, buffer);
     }
+    if (!creates_file) manyhands_find_input(*at, buffer);
     return *path = buffer, 0;
 }
 
@@ -132,6 +133,7 @@ int __real___wasilibc_nocwd_mkdirat_nomode(int at, const char *path) {
 
 long manyhands_sys_mkdirat(int at, const char *path, unsigned mode) {
     RESOLVE(at, path);
+    manyhands_set_made(path, true);
     manyhands_requested_mode = mode & 07777;
     return negated(__wasilibc_nocwd_mkdirat_nomode(at, path));
 }

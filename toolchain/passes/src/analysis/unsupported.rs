@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use manyhands_wasm::info::ModuleInfo;
 use manyhands_wasm::names;
+use memchr::memmem;
 use wasmparser::TypeRef;
 
 use crate::wasm::call_graph::{self, FlowOp};
@@ -15,6 +16,9 @@ const THREADS: &str = "threads";
 /// supports threads.
 const CC_MARKERS: [&str; 4] =
     ["manyhands: null pointer", "MANYHANDS_STRICT", "MANYHANDS_SUCCESS", "manyhands_give_up"];
+
+/// The function with which the 64-bit C library of `manyhands cc` runs file commands.
+const SHELL: &str = "manyhands_run_commands";
 
 /// Unsupported libc and WASI functions, each with the capability that it needs.
 const UNSUPPORTED: [(&str, &str); 18] = [
@@ -57,6 +61,10 @@ pub fn unsupported_calls(wasm: &[u8]) -> Vec<UnsupportedCall> {
     let mut unsupported = unsupported_functions(wasm, &info);
     if unsupported.values().any(|(_, needs)| *needs == THREADS) && is_linked_by_cc(wasm) {
         unsupported.retain(|_, (_, needs)| *needs != THREADS);
+    }
+    // That library runs some commands itself, and reports the others when they are tried.
+    if memmem::find(wasm, SHELL.as_bytes()).is_some() {
+        unsupported.retain(|_, (name, _)| *name != "system");
     }
     let mut calls: BTreeMap<&str, UnsupportedCall> = BTreeMap::new();
     // Unsupported functions may call each other; only the outermost call is reported.
