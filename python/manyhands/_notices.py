@@ -80,7 +80,7 @@ TEXTS = {
         "what {name} wrote to standard error was discarded, because replicas must agree and logs "
         "often have times; see it with grid.check, or use quorum=1 or hosts=GROUP"
     ),
-    "stand-in": "{name} used a module that could not be sent: {subject}",
+    "stand-in": "{name} used something that could not be sent: {subject}",
     "stub": "{name} made a call that the sandbox does not support: {subject}",
     "memory": '{name} ran out of memory in the sandbox; raise the limit, as in memory="2 GiB"',
     "threads": "{name} failed to start a thread, because the sandbox has none; use a plain loop",

@@ -1,7 +1,8 @@
 """A private grid: a coordinator and a worker on this machine, which stop with the client process.
 
-This file also runs as their supervisor process. The supervisor stops them when its standard input
-closes, so no process is left behind even if the client is killed.
+This file also runs as their supervisor process. The supervisor stops them when the client writes to
+its standard input or exits, so no process is left behind even if the client is killed. The end of
+that input is not enough: a process that the client has forked keeps the pipe open.
 """
 
 from __future__ import annotations
@@ -40,6 +41,8 @@ class PrivateGrid:
         memory = slot_memory or default_slot_memory(is_native)
         request = json.dumps({"program": program, "cache": cache, "slots": slots, "memory": memory,
                               "is_native": is_native})
+        self.owner = os.getpid()
+        self.closing = threading.Lock()
         # Use a new process group: the client may still want its results after Ctrl-C.
         group: Any = {"creationflags": 0x200} if os.name == "nt" else {"start_new_session": True}
         self.process = subprocess.Popen(
@@ -77,9 +80,18 @@ class PrivateGrid:
         return None
 
     def close(self) -> None:
-        """Stops the processes and waits for them. Safe to call from several threads."""
+        """Stops the processes and waits for them. Safe to call from several threads.
+
+        In a forked process it does nothing, because the grid belongs to the parent.
+        """
         assert self.process.stdin is not None and self.process.stdout is not None
-        self.process.stdin.close()
+        if os.getpid() != self.owner:
+            return
+        with self.closing:
+            if not self.process.stdin.closed:
+                with contextlib.suppress(OSError):  # the supervisor has already exited
+                    os.write(self.process.stdin.fileno(), b"\n")
+                self.process.stdin.close()
         self.process.wait()
         self.process.stdout.close()
 
@@ -244,11 +256,11 @@ def blob_cache(program: str, cache: Path) -> Path:
     return folder
 
 
-def supervise(children: List[Child]) -> None:
-    """Returns when standard input closes, or when a child exits and calls would hang forever."""
+def supervise(children: List[Child], client: int) -> None:
+    """Returns when the client is done, or when a child exits and calls would hang forever."""
     reader = threading.Thread(target=os.read, args=(sys.stdin.fileno(), 1), daemon=True)
     reader.start()
-    while reader.is_alive():
+    while reader.is_alive() and os.getppid() == client:
         for child in children:
             status = child.process.poll()
             if status is not None:
@@ -260,7 +272,7 @@ def supervise(children: List[Child]) -> None:
 
 def serve(request: Any, folder: str, children: List[Child]) -> None:
     """Starts the grid, prints its profile's path, and supervises it until the client is gone."""
-    program = request["program"]
+    program, client = request["program"], os.getppid()
     data, profile = os.path.join(folder, "coordinator"), os.path.join(folder, "scientist")
     config, worker_dir = os.path.join(folder, "worker.toml"), os.path.join(folder, "worker")
     cache = Path(request["cache"])
@@ -281,7 +293,7 @@ def serve(request: Any, folder: str, children: List[Child]) -> None:
                           os.path.join(folder, "worker.log")))
     children[1].read_line()
     print(json.dumps({"profile": profile}), flush=True)
-    supervise(children)
+    supervise(children, client)
     link_runtimes(Path(folder), cached, cache)
 
 

@@ -288,6 +288,33 @@ def test_private_grid_stops_when_its_client_is_killed() -> None:
         time.sleep(0.05)
 
 
+FORKING_CLIENT = """
+import os, sys
+from manyhands import Grid
+
+grid = Grid.local()
+if os.fork() == 0:
+    grid._private.close()
+    os._exit(0)
+os.wait()
+if os.fork() == 0:
+    sys.stdin.read()
+    os._exit(0)
+print(grid.profile, grid._private.is_closed(), sep="\\n", flush=True)
+"""
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="needs fork")
+@pytest.mark.parametrize("end", ["grid.shutdown()", "os.kill(os.getpid(), 9)"])
+def test_private_grid_stops_while_a_forked_process_lives(end):
+    with spawn_python(FORKING_CLIENT + end) as program:
+        folder = os.path.dirname(program.stdout.readline().strip())
+        assert program.stdout.readline() == "False\n"
+        program.wait()
+        while os.path.exists(folder):
+            time.sleep(0.05)
+
+
 @pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
 @pytest.mark.parametrize("position, name", [(0, "coordinator"), (1, "worker")])
 def test_calls_fail_when_a_process_of_a_private_grid_dies(position, name, capfd):

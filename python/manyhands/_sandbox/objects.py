@@ -5,11 +5,14 @@ from __future__ import annotations
 import ast
 import functools
 import itertools
-from typing import Any, Callable, Dict, List, Optional
+from typing import Any, Callable, Dict, List, Optional, Tuple
 
 from .definitions import resolve
 
 CACHED: List[Any] = []
+
+CALLERS = 5
+"""How far up the stack statsmodels looks for the names in a formula."""
 
 
 def cached(function: Callable[..., Any], maxsize: Optional[int], typed: bool) -> Any:
@@ -100,3 +103,17 @@ def new(module: str, name: str) -> Any:
 def same(value: Any) -> Any:
     """The identity function, for a reducer that substitutes another value."""
     return value
+
+
+def set_state_with(value: Any, state: Tuple[Dict[str, Any], Any]) -> None:
+    """Restores an object that looks for variables in the globals of its first few callers."""
+    variables, own_state = state
+    callers = "lambda: " * CALLERS
+    eval(f"({callers}__restore(__state)){'()' * CALLERS}",
+         {**variables, "__restore": value.__setstate__, "__state": own_state})
+
+
+def register_accessor(register: Any, owner: type, name: str, accessor: type) -> None:
+    """Registers an accessor, unless importing its library has done so."""
+    if name not in vars(owner):
+        register(name)(accessor)

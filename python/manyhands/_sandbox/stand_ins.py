@@ -1,4 +1,4 @@
-"""Stand-ins for modules that cannot be sent. They can be imported, and raise when they are used."""
+"""Stand-ins for modules and globals that cannot be sent. They raise when they are used."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def take_notices() -> List[Tuple[str, str]]:
 
 
 class StandIn:
-    """Any attribute of a missing module. It can be stored and subclassed."""
+    """A missing global, or any attribute of a missing module. It can be stored and subclassed."""
 
     def __init__(self, reason: str) -> None:
         self.__reason = reason
@@ -54,6 +54,11 @@ class StandIn:
 
 for special in (*USES, *OPERATORS, *(f"r{name}" for name in OPERATORS)):
     setattr(StandIn, f"__{special}__", StandIn._use)
+
+
+def bind(variables: Dict[str, Any], name: str, reason: str) -> None:
+    """Makes a global a stand-in."""
+    variables[name] = StandIn(reason)
 
 
 def replace(module: types.ModuleType, reason: str, has_fallback: Callable[[], bool]) -> None:

@@ -16,16 +16,21 @@ from .._notices import INT32
 from .._release import runtimes
 from .._runtime import Runtime
 from .._values import CannotTravel
-from . import hazards, numba, patches, seeds, settings, views
+from . import extensions, formulas, hazards, numba, patches, seeds, settings, views
 from .choice import Choice, ImageChoice, choose, in_image, is_importable, top
 from .packages import is_dependency
+from .packets import CallPickler, Sink
 from .pickler import PROTOCOL, Pickler
-from .program import Program
+from .program import NO_GRID, Program
 from .provision import provision
+from .reach import function_of, reached_from
 from .scheduler import Stage
 
 INT32_LIBRARIES = ("scipy", "pandas", "sklearn", "statsmodels", "matplotlib", "seaborn", "numpy")
 """Libraries that compute with NumPy, in the order in which a warning names the cause."""
+
+COMMAND_LINE = {"argv", "parse_args", "parse_known_args"}
+"""The command line may hold secrets, so it is sent only if a function uses one of these."""
 
 
 @dataclass(frozen=True)
@@ -99,10 +104,10 @@ def bundled(program: Program, name: str, setup: Setup, seeding: seeds.Seeds,
 
     Without `candidates`, it chooses from all runtimes, and downloads the chosen one if necessary.
     """
-    state, pickler = pickled(program, name, setup, set())
-    roots = views.shared_roots(pickler.arrays)
-    if roots:
-        state, pickler = pickled(program, name, setup, roots)
+    program.entries.add(function_of(setup.initializer))
+    state, pickler = complete_state(program, name, setup)
+    if "manyhands" in program.imported and "manyhands" in reached_from(program.entries).modules:
+        raise CannotTravel(NO_GRID, name)
     choice: Union[Choice, ImageChoice]
     if setup.image is not None:
         choice = in_image(program, setup.image)
@@ -122,7 +127,7 @@ def bundled(program: Program, name: str, setup: Setup, seeding: seeds.Seeds,
         "settings": overrides,
         "seeds": module_level,
         "env": setup.env,
-        "argv": list(sys.argv) if program.reads_argv else [""],
+        "argv": list(sys.argv) if program.attributes & COMMAND_LINE else [""],
         "files": files.layout(),
         "uses_numpy": uses_numpy(choice),
     }
@@ -132,17 +137,48 @@ def bundled(program: Program, name: str, setup: Setup, seeding: seeds.Seeds,
     return Bundle(name, packed, state, choice, files, classes, key, warnings, release_profile)
 
 
+def complete_state(program: Program, name: str, setup: Setup) -> Tuple[bytes, Pickler]:
+    """Like `pickled`, with what only pickling reveals: formulas, accessors and views of arrays."""
+    binder = CallPickler(Sink(), program, is_callable=True)
+    search = formulas.Search()
+    while True:
+        state, pickler = pickled(program, name, setup, set())
+        count = len(program.globals)
+        search.bind_names(binder, state)
+        extensions.add_steps(program)
+        if len(program.globals) == count:
+            break
+    program.pickles.clear()
+    roots = views.shared_roots(pickler.arrays)
+    return pickled(program, name, setup, roots) if roots else (state, pickler)
+
+
 def pickled(program: Program, name: str, setup: Setup, roots: Set[int]) -> Tuple[bytes, Pickler]:
     """The definitions, their state and the initializer, and the pickler that has seen them."""
-    file = io.BytesIO()
-    pickler = Pickler(file, program)
-    pickler.staging, pickler.shared_roots = True, roots
-    for step in list(program.globals.values()):
-        pickler.bound[id(step.arguments[0]), step.arguments[1]] = None
-        pickler.add_step(step)
     initializer = None if setup.initializer is None else (setup.initializer, setup.initargs)
-    pickler.dump_named((program.definitions, Stage(), initializer), name)
-    return file.getvalue(), pickler
+    while True:
+        file, required = io.BytesIO(), dict(program.required)
+        pickler = Pickler(file, program)
+        pickler.staging, pickler.shared_roots = True, roots
+        for step in list(program.globals.values()):
+            pickler.bound[id(step.arguments[0]), step.arguments[1]] = None
+            pickler.add_step(step)
+        try:
+            pickler.dump_named((program.definitions, Stage(), initializer), name)
+            return file.getvalue(), pickler
+        except CannotTravel as error:
+            key = pickler.step.global_key()
+            if key is None or not can_be_stand_in(pickler, key):
+                raise
+            program.stand_ins[key], program.required = str(error), required
+
+
+def can_be_stand_in(pickler: Pickler, key: Tuple[int, str]) -> bool:
+    """Whether the global at which the pickler has failed is at fault, and may not be needed."""
+    program = pickler.program
+    if key in program.stand_ins or key in reached_from(program.entries).globals:
+        return False
+    return not pickler.can_pickle(pickler.step.arguments[-1])
 
 
 def uses_numpy(choice: Union[Choice, ImageChoice]) -> bool:

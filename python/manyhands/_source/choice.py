@@ -19,6 +19,7 @@ from .._values import CannotTravel
 from .library import is_standard
 from .packages import Packages
 from .program import Program
+from .reach import reached_from
 
 CACHED_MAX = 64
 
@@ -76,6 +77,10 @@ def choose(program: Program, runtimes: Sequence[Runtime]) -> Choice:
     optional = {
         name for name in optional if is_importable(name) and (name in known or is_pure(name, known))
     }
+    missing = {name for name in program.imported if name not in known and not is_importable(name)}
+    if missing:  # as in a pool, importing them raises if it happens
+        missing -= reached_from(program.entries).modules
+        required = {name: user for name, user in required.items() if name not in missing}
     failure = CannotTravel("no Python runtime is available")
     everything = {**dict.fromkeys(sorted(optional), ""), **required}
     irreplaceable = without_optionally_compiled(known)
@@ -147,7 +152,8 @@ def read_packages(missing: Tuple[Tuple[str, str], ...], modules: FrozenSet[str],
         packages = Packages(modules, known)
         try:
             for name, _ in missing:
-                packages.add(name, name)
+                add = packages.add_dependency if is_importable(name) else packages.add
+                add(name, name)
             files = pickle.dumps(packages.files, 4)
             CACHE[key] = files, frozenset(packages.seen), frozenset(packages.needs)
         except CannotTravel as failure:

@@ -24,8 +24,6 @@ PREDEFINED = "__name__ __file__ __package__ __spec__ __loader__ __builtins__ __p
 EVALUATING = {"eval", "exec", "globals"}
 """Built-ins with which a function reaches globals through strings."""
 
-COMMAND_LINE = {"argv", "parse_args", "parse_known_args"}
-
 IDENTIFIER = re.compile(r"(?<![\w.])[^\W\d]\w*")
 IN_QUERY = re.compile(r"(?<!\w)@([^\W\d]\w*)")
 FORMULA = re.compile(r"[^\n~]*~[^\n/~]+")
@@ -94,7 +92,8 @@ def send_globals(pickler: Scheduler, function: Any, usage: names.Usage, user: st
     """Sends the globals that a function refers to, and records its imports."""
     variables = function.__globals__
     namespace = pickler.program.namespace(variables)
-    pickler.program.reads_argv |= not COMMAND_LINE.isdisjoint(usage.attributes)
+    pickler.program.attributes.update(usage.attributes)
+    pickler.program.texts.update(usage.texts)
     for statement in usage.imports:
         send_import(pickler, statement, variables, usage.parts, user)
     for name in usage.names:
@@ -147,6 +146,8 @@ def send_parts(pickler: Scheduler, value: Any, name: str, paths: Paths, user: st
 
 def note_submodules(pickler: Scheduler, module: types.ModuleType, paths: Paths, user: str) -> None:
     """Makes the sandbox import `a.b` for `a.b.c`, as `import a.b` at the top of the script did."""
+    if module.__name__.partition(".")[0] == "manyhands":
+        return  # the module itself is refused, or becomes a stand-in
     for path in sorted(paths):
         # A class that a library has created on request, as DEAP's `creator` does, pickles itself.
         if path and type(vars(module).get(path[0])) in copyreg.dispatch_table:
@@ -166,15 +167,21 @@ def send_import(pickler: Scheduler, statement: names.Import, variables: Dict[str
         package = str(variables.get("__package__") or "").split(".")
         name = ".".join([*package[: len(package) - statement.level + 1], *([name] if name else [])])
     if is_installed(name):
+        pickler.program.imported.setdefault(name.partition(".")[0])
+        if name.partition(".")[0] == "manyhands":
+            return  # `bundled` refuses it if every call would run it
         if statement.certain:
             pickler.program.require(name, user)
         else:
             pickler.program.optional.setdefault(name)
         return
-    module = importlib.import_module(name)
-    for key, _ in statement.names:
-        if not hasattr(module, key) and hasattr(module, "__path__"):
-            importlib.import_module(f"{name}.{key}")
+    try:
+        module = importlib.import_module(name)
+        for key, _ in statement.names:
+            if not hasattr(module, key) and hasattr(module, "__path__"):
+                importlib.import_module(f"{name}.{key}")
+    except ImportError:
+        return  # as in a pool, the statement raises if it runs
     if statement.names:
         paths = {(key, *rest) for key, alias in statement.names for rest in parts.get(alias, {()})}
         send_parts(pickler, module, name, paths, user)

@@ -17,6 +17,7 @@ from typing import Any, Callable, Dict, Tuple
 from .._sandbox import definitions, objects
 from .._values import CannotTravel, frames
 from .._values.records import is_library
+from . import formulas
 from .scheduler import Scheduler
 
 
@@ -84,6 +85,8 @@ def reduce(value: Any) -> Any:
         return reduce_pandas(value)
     if kind.__module__.startswith("scipy.interpolate."):
         return reduce_spline(sys.modules["scipy.interpolate"], value)
+    if kind.__module__ == "statsmodels.base.data":
+        return formulas.reduce_model_data(value)
     if package == "matplotlib" and getattr(value, "_isinit", True) is False:
         value._init()  # else a colour map's first use would count as a change of state
     if package == "multiprocessing":

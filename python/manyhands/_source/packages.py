@@ -11,6 +11,7 @@ import sys
 from importlib import metadata
 from typing import Collection, Dict, FrozenSet, Iterable, List, Optional, Set, Tuple
 
+from .._added.obstacles import obstacle
 from .._build.package import canonical
 from .._sandbox import stand_ins
 from .._values import CannotTravel
@@ -172,11 +173,15 @@ class Packages:
 
 @functools.lru_cache(maxsize=None)
 def compiled_reason(top: str) -> str:
-    """Why a compiled package cannot be sent, and the command that builds it."""
+    """Why a compiled package cannot be sent, and how to use it anyway."""
     spec = importlib.util.find_spec(top)
     if top in getattr(sys, "stdlib_module_names", ()) or spec is None:
         return f"it needs the standard module {top}, which the sandbox lacks"
     folders = [spec.origin or "", *(spec.submodule_search_locations or ())]
+    reason = obstacle(folders)
+    if reason is not None:
+        return (f"it needs {top}, a compiled package that the sandbox lacks. It {reason}, so "
+                "run it natively with `Grid(image=...)`")
     if any("-packages" in folder for folder in folders):
         advice = f"`manyhands python add {distribution_of(top)}`"
     else:

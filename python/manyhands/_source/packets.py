@@ -14,6 +14,7 @@ from .._values import CannotTravel
 from . import library, objects
 from .pickler import PROTOCOL, Pickler
 from .program import Namespace, Program, Step
+from .reach import function_of
 from .scheduler import ATOMS
 
 
@@ -76,6 +77,7 @@ class CallPickler(Pickler):
         """Only local functions in arguments are copied: there may be a new one for each call."""
         is_local = not isinstance(value, (type, Namespace, types.ModuleType))
         if is_local and not self.is_callable and library.declared_location(value) is None:
+            self.program.entries.add(function_of(value))
             return super().definition(value, reducer)
         return definitions.lookup, (self.program.index(value),)
 
@@ -108,16 +110,19 @@ class Packer:
             raise CannotTravel(
                 "async functions are not supported; use def instead of async def", self.name
             )
+        program.entries.add(function_of(function))
         sink = Sink()
         self.pickler = CallPickler(sink, program, is_callable=True)
         self.pickler.dump_named(function, self.name)
         self.function = Packet(False, (sink.take(),), tuple(sink.buffers))
+        program.pickles += self.function.pickles
 
     def pack(self, arguments: Sequence[Any], kwargs: Dict[str, Any]) -> Packet:
         """Snapshots one call. Later changes to the arguments do not affect it."""
         values = (*arguments, *kwargs.values())
         if all(is_small_atom(value) for value in values):
             data = pickle.dumps((arguments, kwargs), PROTOCOL)
+            self.program.pickles.append(data)
             return Packet(False, (*self.function.pickles, data), self.function.buffers)
         sink = Sink()
         pickler = CallPickler(sink, self.program, is_callable=False)
@@ -127,6 +132,7 @@ class Packer:
         for label, value in zip((*range(1, len(arguments) + 1), *kwargs), values):
             pickler.dump_named(value, f"argument {label}")
             pickles.append(sink.take())
+        self.program.pickles += pickles[len(self.function.pickles):]
         buffers = (*self.function.buffers, *sink.buffers)
         return Packet(True, tuple(pickles), buffers, tuple(pickler.futures))
 

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import sys
-from typing import Any, Dict, List, NamedTuple, Tuple
+from typing import Any, Dict, List, NamedTuple, Optional, Set, Tuple
 
 from .._added.use import own_modules
+from .._parts import Piece
 from .._sandbox.source import Source
 from .._values import CannotTravel
 from .._values.records import BUILT_FOR_SANDBOX
@@ -24,6 +25,11 @@ class Step(NamedTuple):
     """The last argument is the value."""
     rank: int = 0
     """Steps of lower rank come first, if they do not depend on others anyway."""
+
+    def global_key(self) -> Optional[Tuple[int, str]]:
+        """If it sets a global: the id of the dict, and the name."""
+        owner = self.arguments[0]
+        return (id(owner.variables), self.arguments[1]) if isinstance(owner, Namespace) else None
 
 
 class Namespace:
@@ -52,12 +58,22 @@ class Program:
         """Modules that the calls require, each with the function that uses it."""
         self.optional: Dict[str, None] = {}
         """Modules that are imported conditionally or optionally."""
+        self.imported: Dict[str, None] = {}
+        """The top-level libraries that are imported inside functions."""
+        self.entries: Set[Any] = set()
+        """The functions that are certain to run, such as the calls' own; None where unknown."""
+        self.stand_ins: Dict[Tuple[int, str], str] = {}
+        """The globals that cannot be sent but may not be needed, each with the reason."""
+        self.pickles: List[Piece] = []
+        """The calls' pickles that have not been searched for formulas yet."""
+        self.texts: Set[str] = set()
+        """The functions' string constants."""
+        self.attributes: Set[str] = set()
+        """The names that follow a dot in the functions."""
         self.classes: Dict[type, None] = {}
         """The classes that results may have."""
         self.sources: Dict[Source, None] = {}
         self.hazards: Dict[str, None] = {}
-        self.reads_argv = False
-        """The command line may hold secrets, so it is sent only if a function reads it."""
         self.labels: Dict[str, str] = {}
 
     def index(self, definition: Any) -> int:

@@ -11,7 +11,7 @@ import itertools
 import types
 from typing import Any, Callable, Dict, Iterable, List, Tuple
 
-from .._sandbox import definitions
+from .._sandbox import definitions, stand_ins
 from .._values.records import is_library
 from .program import Namespace, Program, Step
 
@@ -56,6 +56,10 @@ class Scheduler:
 
     def add_step(self, step: Step) -> None:
         """Adds a step to the stage that its value belongs to."""
+        key = step.global_key()
+        if key is not None and key in self.program.stand_ins:
+            arguments = (*step.arguments[:2], self.program.stand_ins[key])
+            step = Step(step.label, stand_ins.bind, arguments)
         value = step.arguments[-1]
         if is_definition(value):
             self.early.append(step)
