@@ -13,7 +13,8 @@ manyhands=${MANYHANDS:-manyhands}
 work=$(mktemp -d)
 trap 'rm -r "$work"' EXIT
 
-[ $# -gt 0 ] || set -- zlib bzip2 xz gmp mpfr gsl fftw eigen boost lapack
+[ $# -gt 0 ] || set -- zlib bzip2 xz gmp mpfr gsl fftw eigen boost lapack \
+    hdf5 netcdf netcdf-fortran htslib
 "$manyhands" cc --install "$@"
 build='cmake -S "$1" -B "$2" -DCMAKE_BUILD_TYPE=Release -DLIBRARIES="$3" && cmake --build "$2"'
 list=$(echo "$@" | tr ' ' ';')

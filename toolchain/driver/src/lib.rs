@@ -45,7 +45,8 @@ pub struct Cc {
     #[arg(long, value_name = "COMMAND", num_args = 1..)]
     run: Vec<OsString>,
     /// Install the compiler or libraries for all later builds, without root: compiler, sysroot,
-    /// zlib, bzip2, xz, gmp, mpfr, gsl, fftw, eigen, boost, openblas, lapack, libc++
+    /// zlib, bzip2, xz, gmp, mpfr, gsl, fftw, eigen, boost, openblas, lapack, hdf5, netcdf,
+    /// netcdf-fortran, htslib, libc++
     #[arg(long, value_name = "LIBRARY", num_args = 1..)]
     install: Vec<String>,
     /// With --install: use this archive instead of downloading it

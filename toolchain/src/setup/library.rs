@@ -38,7 +38,7 @@ pub struct Library {
 
 /// Every library with a recipe.
 pub fn all() -> impl Iterator<Item = &'static Library> {
-    LIBRARIES.iter().chain(&MORE_LIBRARIES)
+    LIBRARIES.iter().chain(&MORE_LIBRARIES).chain(&FORMATS)
 }
 
 /// The first libraries of [`all`]. The array's length is part of the released API.
@@ -227,14 +227,106 @@ static MORE_LIBRARIES: [Library; 7] = [
     },
 ];
 
+/// The libraries for scientific file formats.
+static FORMATS: [Library; 5] = [
+    Library {
+        name: "hdf5",
+        version: "1.14.5",
+        sources: [
+            Source {
+                url: "apt-source:trixie/hdf5",
+                sha256: "71cdb04c151ef4e8a7f88907adfc4f3b75afd44e96fbd55775e1c9d7c4e7c112",
+            },
+            Source {
+                url: "https://github.com/HDFGroup/hdf5/releases/download/hdf5_1.14.5/\
+                      hdf5-1.14.5.tar.gz",
+                sha256: "ec2e13c52e60f9a01491bb3158cb3778c985697131fc6a342262d32a26e58e44",
+            },
+        ],
+        recipe: include_str!("library/hdf5.sh"),
+        provides: "hdf5.h hdf5_hl.h H5Cpp.h -lhdf5 -lhdf5_hl* -lhdf5_cpp -lhdf5_serial*",
+    },
+    Library {
+        name: "netcdf",
+        version: "4.9.3",
+        sources: [
+            Source {
+                url: "apt-source:trixie/netcdf",
+                sha256: "990f46d49525d6ab5dc4249f8684c6deeaf54de6fec63a187e9fb382cc0ffdff",
+            },
+            Source {
+                url: "https://github.com/Unidata/netcdf-c/archive/refs/tags/v4.9.3.tar.gz",
+                sha256: "990f46d49525d6ab5dc4249f8684c6deeaf54de6fec63a187e9fb382cc0ffdff",
+            },
+        ],
+        recipe: include_str!("library/netcdf.sh"),
+        provides: "netcdf.h -lnetcdf",
+    },
+    Library {
+        name: "netcdf-fortran",
+        version: "4.5.4",
+        sources: [
+            Source {
+                url: "apt-source:trixie/netcdf-fortran",
+                sha256: "3f1916a18e5f621327395d614880fe6d41c04fcf142c55ee2fb3c2d3d2240d4a",
+            },
+            Source {
+                url: "https://downloads.unidata.ucar.edu/netcdf-fortran/4.5.4/\
+                      netcdf-fortran-4.5.4.tar.gz",
+                sha256: "0a19b26a2b6e29fab5d29d7d7e08c24e87712d09a5cafeea90e16e0a2ab86b81",
+            },
+        ],
+        recipe: include_str!("library/netcdf-fortran.sh"),
+        provides: "-lnetcdff",
+    },
+    Library {
+        name: "htscodecs",
+        version: "1.6.1",
+        sources: [
+            Source {
+                url: "apt-source:trixie/htscodecs",
+                sha256: "d2b454ef08339638c1be1922fca863062e0bbf4e0bf93dc31c29b8328ac8b697",
+            },
+            Source {
+                url: "https://github.com/samtools/htscodecs/archive/refs/tags/v1.6.1.tar.gz",
+                sha256: "d2b454ef08339638c1be1922fca863062e0bbf4e0bf93dc31c29b8328ac8b697",
+            },
+        ],
+        recipe: include_str!("library/htscodecs.sh"),
+        provides: "htscodecs/* -lhtscodecs",
+    },
+    Library {
+        name: "htslib",
+        version: "1.21",
+        sources: [
+            Source {
+                url: "apt-source:trixie/htslib",
+                sha256: "679c92270d1538e4a53d31e962017431f5076569729b49a3d0835a6b2228ebd4",
+            },
+            Source {
+                url: "https://github.com/samtools/htslib/releases/download/1.21/\
+                      htslib-1.21.tar.bz2",
+                sha256: "84b510e735f4963641f26fd88c8abdee81ff4cb62168310ae716636aac0f1823",
+            },
+        ],
+        recipe: include_str!("library/htslib.sh"),
+        provides: "htslib/* -lhts",
+    },
+];
+
 impl Library {
-    /// The libraries that must be installed before this one.
+    /// The libraries that must be installed before this one, directly or not, in order.
     #[doc(hidden)]
     pub fn dependencies(&self) -> impl Iterator<Item = &'static Self> {
         let names: &[&str] = match self.name {
             "mpfr" => &["gmp"],
             "lapack" => &["openblas"],
             "boost" => &["zlib", "bzip2"],
+            "hdf5" => &["zlib"],
+            "netcdf" => &["zlib", "hdf5"],
+            "netcdf-fortran" => &["zlib", "hdf5", "netcdf"],
+            "htscodecs" => &["bzip2"],
+            "htslib" => &["zlib", "bzip2", "xz", "htscodecs"],
             _ => &[],
         };
         all().filter(move |it| names.contains(&it.name))

@@ -28,6 +28,9 @@ const CLEARED: &str = "\
 /// Machine code rather than bitcode, so that a program's link does not recompile the library.
 const FLAGS: &str = "-O2 -fno-lto";
 
+/// How the names of the scripts end that builds use to find a library.
+const SCRIPTS: [&str; 3] = ["-config", "h5cc", "h5c++"];
+
 /// The parsed arguments of `--install`.
 #[derive(Default)]
 pub(crate) struct Request<'a> {
@@ -206,7 +209,8 @@ fn build(
     if !status.success() {
         return Err(Failure::failed(format!("the build of {} failed", library.name)).hint(
             format!(
-                "see {}; builds need make, tar, xz and cc. Boost needs CMake, and LAPACK flang-22",
+                "see {}; builds need make, tar, xz and cc. Boost and HDF5 need CMake, htslib \
+                 bzip2, and Fortran libraries flang-22",
                 log_path.display()
             ),
         ));
@@ -215,7 +219,7 @@ fn build(
     // Remove the programs, which are WebAssembly modules. Keep scripts such as `gsl-config`.
     for entry in fs::read_dir(staged.join("bin")).into_iter().flatten() {
         let path = entry?.path();
-        if !path.to_string_lossy().ends_with("-config") {
+        if !SCRIPTS.iter().any(|it| path.to_string_lossy().ends_with(it)) {
             fs::remove_file(path)?;
         }
     }

@@ -52,7 +52,8 @@ const CLANG_SWITCHES: &str = "tree-vectorize tree-slp-vectorize";
 const HOST_FOLDERS: &str = "\
     /usr/include /usr/include/x86_64-linux-gnu /usr/include/aarch64-linux-gnu /lib /lib64 /usr/lib \
     /usr/lib64 /lib/x86_64-linux-gnu /usr/lib/x86_64-linux-gnu /usr/lib/aarch64-linux-gnu \
-    /usr/lib/gcc/*";
+    /usr/lib/gcc/* /usr/include/hdf5/serial /usr/lib/x86_64-linux-gnu/hdf5/serial* \
+    /usr/lib/aarch64-linux-gnu/hdf5/serial*";
 
 /// Whether `text` matches one of the space-separated `patterns`.
 pub(crate) fn matches_any(patterns: &str, text: &str) -> bool {

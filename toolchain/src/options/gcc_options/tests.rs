@@ -52,6 +52,7 @@ fn host_folders_do_not_leak_in() {
     check(&[
         ("-I/usr/include/ -isystem /usr/include -L /usr/lib/x86_64-linux-gnu", ""),
         ("-Ia -I b -I- -Ic", "-iquotea -iquoteb -Ic"),
+        ("-I/usr/include/hdf5/serial -L/usr/lib/x86_64-linux-gnu/hdf5/serial/lib", ""),
         ("-I/usr/include/eigen3 -L lib", "-I/usr/include/eigen3 -Llib"),
         ("/usr/lib/x86_64-linux-gnu/libz.so lib/libz.a", "-lz lib/libz.a"),
     ]);

@@ -19,11 +19,13 @@ const NOT_INTEGER: [&str; 2] = [
 ];
 
 /// Errors of flang, and what to do about them.
-const HINTS: [(&str, &str); 5] = [
+const HINTS: [(&str, &str); 7] = [
     ("(KIND=16) is not an enabled type", QUADRUPLE),
     ("REAL(KIND=-1) is not", QUADRUPLE),
     ("Multi-image features", COARRAYS),
     ("not yet implemented: coarray", COARRAYS),
+    ("'netcdf.mod' was not found", NETCDF),
+    ("'netcdf.inc' was not found", NETCDF),
     (
         "has invalid checksum",
         "a module file is from another compiler; delete the .mod files, and build again",
@@ -31,6 +33,7 @@ const HINTS: [(&str, &str); 5] = [
 ];
 const QUADRUPLE: &str = "REAL(16) is not supported on the grid; REAL(10) is the largest kind";
 const COARRAYS: &str = "coarrays are not supported on the grid; build the serial version";
+const NETCDF: &str = "this build needs netCDF: run `manyhands cc --install netcdf-fortran`";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Fault {
