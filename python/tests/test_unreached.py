@@ -73,6 +73,19 @@ def test_caught_use_is_reported():
     assert [kind for kind, _ in outcome["notices"]] == ["stand-in"]
 
 
+def inspected(use):
+    if use == "attribute":
+        return LOCK.acquire is None
+    if use == "result":
+        return [LOCK]
+    return 1 if LOCK else 0
+
+
+def test_no_use_gives_a_value():
+    errors = [outcome["error"] for outcome in outcomes(inspected, "attribute", "result", "truth")]
+    assert all("uses LOCK: a Lock" in error["message"] for error in errors), errors
+
+
 def after_return(radius):
     if radius < 10:
         return radius

@@ -35,10 +35,10 @@ def take_notices() -> List[Tuple[str, str]]:
 
 
 class StandIn:
-    """A missing global, or any attribute of a missing module. It can be stored and subclassed."""
+    """Any attribute of a missing module. It can be stored and subclassed."""
 
     def __init__(self, reason: str) -> None:
-        self.__reason = reason
+        self.__stand_in__ = reason
 
     def __getattr__(self, name: str) -> StandIn:
         if name.startswith("__") and name != "__version__":
@@ -49,16 +49,25 @@ class StandIn:
         return (type("StandIn", (), {"__new__": self._use}),)
 
     def _use(self, /, *arguments: Any, **keywords: Any) -> NoReturn:
-        refuse(self.__reason)
+        refuse(self.__stand_in__)
 
 
 for special in (*USES, *OPERATORS, *(f"r{name}" for name in OPERATORS)):
     setattr(StandIn, f"__{special}__", StandIn._use)
 
 
+class MissingGlobal(StandIn):
+    """A global that could not be sent. No import depends on it, so even its attributes raise."""
+
+    def __getattr__(self, name: str) -> NoReturn:
+        if name.startswith("__"):
+            raise AttributeError(name)
+        self._use()
+
+
 def bind(variables: Dict[str, Any], name: str, reason: str) -> None:
     """Makes a global a stand-in."""
-    variables[name] = StandIn(reason)
+    variables[name] = MissingGlobal(reason)
 
 
 def replace(module: types.ModuleType, reason: str, has_fallback: Callable[[], bool]) -> None:

@@ -81,6 +81,8 @@ def reason_of(value: Any) -> str:
     """Explains why a value cannot be sent, and what to do instead."""
     kind = type(value)
     name = f"{kind.__module__}.{kind.__qualname__}"
+    if kind.__module__ == "manyhands._sandbox.stand_ins":
+        return str(value.__stand_in__)
     if isinstance(value, io.IOBase):
         return "an open file cannot be sent; send its contents instead"
     if name in ("socket.socket", "_socket.socket", "ssl.SSLSocket"):
