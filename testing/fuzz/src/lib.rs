@@ -204,6 +204,8 @@ pub fn texts(bytes: &[u8]) {
     assert!(!inspect::printable(text).contains('\x1b'));
     if let Ok(template) = boinc_template::Template::parse(text, "workunit") {
         assert!(template.inputs().iter().all(|it| it.len() == template.file_refs.len()));
+        assert!(template.outputs().iter().flatten().all(|name| !name.is_empty()));
+        assert!(!template.has_misleading_numbers() || !template.file_infos.is_empty());
     }
     if let Ok(rule) = Rule::parse("fuzzed", text, &BTreeSet::new()) {
         let again = Rule::parse("fuzzed", &rule.to_string(), &BTreeSet::new());
