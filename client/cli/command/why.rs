@@ -5,7 +5,7 @@ use manyhands::session::Session;
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::plain;
 use manyhands_core::base::id::UnitId;
-use manyhands_core::internal::inspect::{last_line, printable, printable_error};
+use manyhands_core::internal::inspect::{last_line, printable, split_error};
 use manyhands_core::query::Subject;
 use manyhands_proto::v1;
 
@@ -54,12 +54,20 @@ impl Why {
         if self.json {
             return context.terminal.json(&serde_json::json!({ "explanation": reply.sentence }));
         }
-        context.terminal.line(&printable_error(&reply.sentence))?;
+        context.terminal.line(&printable_sentence(&reply.sentence))?;
         if let Subject::Unit(unit) = subject {
             note_logs(context, &session, unit, &reply.sentence).await;
         }
         Ok(())
     }
+}
+
+/// Cleans the quoted log separately, because a line that it redraws would replace the sentence.
+fn printable_sentence(sentence: &str) -> String {
+    let log = split_error(sentence).1;
+    let start = sentence.strip_suffix(log).unwrap_or(sentence);
+    let separator = if log.is_empty() { "" } else { &start[start.trim_end().len()..] };
+    format!("{}{separator}{}", printable(start.trim_end()), printable(log))
 }
 
 /// Quotes a unit's last line, if the caller may read it and `sentence` lacks it.
