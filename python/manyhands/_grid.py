@@ -108,8 +108,6 @@ class Grid(Executor):
         self.warner, self._seeds = Warner(), Seeds()
         self._max_workers = max_workers
         self._broken: Optional[BaseException] = None
-        self._buffered: "weakref.WeakSet[Any]" = weakref.WeakSet()
-        """The maps with a `buffersize` that have calls left to submit."""
         self.options = JobOptions(confidence, quorum, memory, timeout, bool(checkpoint), hosts,
                                   confidential, cores)
         self.profile = profile or os.environ.get("MANYHANDS_PROFILE") or None
@@ -117,13 +115,9 @@ class Grid(Executor):
         """The profile whose grid may offer runtimes. A private grid has none to offer."""
         self.progress, self.in_process = progress, in_process
         self._private: Optional[PrivateGrid] = None
-        self._lock = threading.RLock()
-        self._link: "Optional[Link]" = None
-        self._runs: Set[Run] = set()
         self._seconds: Dict[int, float] = {}
-        self.dependent_jobs = threading.Semaphore(DEPENDENT_JOBS_MAX)
-        self._batcher = Batcher(self._start_job)
         self._closed = False
+        self._reset()
         if not in_process:
             self.link()
             if self.setup.image is not None:
@@ -131,6 +125,16 @@ class Grid(Executor):
         elif initializer is not None:
             initializer(*self.setup.initargs)
         GRIDS.add(self)
+
+    def _reset(self) -> None:
+        """Starts without a connection or calls, as a forked process must too."""
+        self._lock = threading.RLock()
+        self._link: "Optional[Link]" = None
+        self._runs: Set[Run] = set()
+        self._buffered: "weakref.WeakSet[Any]" = weakref.WeakSet()
+        """The maps with a `buffersize` that have calls left to submit."""
+        self.dependent_jobs = threading.Semaphore(DEPENDENT_JOBS_MAX)
+        self._batcher = Batcher(self._start_job)
 
     @classmethod
     def local(cls, slots: Optional[int] = None, **options: Any) -> "Grid":

@@ -5,7 +5,7 @@ from __future__ import annotations
 import atexit
 import os
 import weakref
-from typing import TYPE_CHECKING, List, Optional, Protocol
+from typing import TYPE_CHECKING, Optional, Protocol
 
 if TYPE_CHECKING:
     from ._native import Link
@@ -15,6 +15,9 @@ class Connected(Protocol):
     """What the hooks need of a grid."""
 
     _link: Optional[Link]
+
+    def _reset(self) -> None:
+        """Starts without a connection or calls."""
 
     def detach(self) -> None:
         """Disconnects, and leaves the jobs running."""
@@ -30,15 +33,15 @@ def detach_all() -> None:
         grid.detach()
 
 
-LEAKED_LINKS: "List[Optional[Link]]" = []
-
-
-def leak_links() -> None:
-    """Leaks the connections in a forked child: without their threads, even dropping them fails."""
+def reset_in_child() -> None:
+    """Leaves the calls to the parent. Leaks the connections: without their threads, even dropping
+    them would wait for ever, also when the interpreter exits."""
     for grid in list(GRIDS):
-        LEAKED_LINKS.append(grid._link)
-        grid._link = None
+        import ctypes  # some builds of Python lack it
+
+        ctypes.pythonapi.Py_IncRef(ctypes.py_object(grid._link))
+        grid._reset()
 
 
 if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=leak_links)
+    os.register_at_fork(after_in_child=reset_in_child)

@@ -6,10 +6,8 @@ import contextlib
 import functools
 import math
 import sys
-import tempfile
 import threading
 import time
-from pathlib import Path
 from typing import TYPE_CHECKING, Callable, Container, Dict, List, Optional, Sequence, Set, TypeVar
 
 from ._arguments import Locations, has_retried_future, inherit_failure, locate_futures
@@ -19,6 +17,7 @@ from ._job_folder import JobOptions, write
 from ._outcomes import Receiver
 from ._owner import Owner
 from ._progress import format_duration
+from ._scratch import scratch_folder
 from ._sizes import MICRO_CREDITS_PER_SECOND, Plan
 from ._source import Bundle, ImageChoice, Packet
 from ._values.untrusted import sanitize
@@ -123,8 +122,8 @@ class Run(threading.Thread):
 
     def submit(self, plan: Plan) -> None:
         assert self.bundle is not None
-        with tempfile.TemporaryDirectory(prefix="manyhands-job-") as folder:
-            path = write(Path(folder), self.bundle, self.units, self.options, plan, self.locations)
+        with scratch_folder("manyhands-job-") as folder:
+            path = write(folder, self.bundle, self.units, self.options, plan, self.locations)
             # Submission is idempotent, so retrying after a lost response is safe.
             self.job, wait_reason = self.request(lambda link: link.submit(path))
         for call in self.calls:

@@ -14,7 +14,6 @@ import json
 import os
 import re
 import sys
-import tempfile
 import threading
 import warnings
 from pathlib import Path
@@ -23,6 +22,7 @@ from typing import Any, Dict, Iterator, List, Mapping, Optional, Tuple
 from . import _wheels
 from ._legacy.runtimes import THIRD_PARTY as THIRD_PARTY
 from ._runtime_spec import COMPILE_NOTICE, Pinned as Pinned, Runtime as Runtime
+from ._scratch import scratch_folder
 
 FOLDER_VARIABLE = "MANYHANDS_RUNTIMES"
 MANIFEST = "runtime.json"
@@ -61,8 +61,8 @@ def program_of(runtime: Runtime) -> Path:
             program.parent.mkdir(parents=True, exist_ok=True)
             for older in set(program.parent.glob(f"{runtime.module.sha256}.*")) - {program}:
                 older.unlink(missing_ok=True)
-            with tempfile.TemporaryDirectory(dir=program.parent) as folder:
-                temporary = Path(folder) / "program"
+            with scratch_folder(parent=program.parent) as folder:
+                temporary = folder / "program"
                 _native.warm_program(module, temporary)
                 os.replace(temporary, program)
     return program
@@ -180,11 +180,11 @@ def path_of(runtime: Runtime, pinned: Pinned) -> Path:
     with FETCH_LOCK:
         if not is_cached(pinned):
             runtimes_folder().mkdir(parents=True, exist_ok=True)
-            with tempfile.TemporaryDirectory(dir=runtimes_folder()) as folder:
-                source = runtime.source or fetch(runtime, Path(folder))
+            with scratch_folder(parent=runtimes_folder()) as folder:
+                source = runtime.source or fetch(runtime, folder)
                 for entry in runtime.pinned:
                     if not is_cached(entry):
-                        unpack(runtime, entry, source, Path(folder) / entry.sha256)
+                        unpack(runtime, entry, source, folder / entry.sha256)
     return cached(pinned)
 
 

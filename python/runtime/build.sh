@@ -111,7 +111,7 @@ for name in $(tiers packages); do
         wheel=download:$name
         step "$wheel" "%$name"
     fi
-    step "convert:$name" "@$wheel" convert.py "$builder"/{link,package,symbols}.py
+    step "convert:$name" "@$wheel" convert.py "$builder"/{hdf5,link,package,symbols}.py
     converted+=("@convert:$name")
 done
 for tier in $(tiers names); do

@@ -198,7 +198,7 @@ def main() -> int:
     from unittest import mock
 
     from manyhands._added import __main__ as command, builder, sdk
-    from manyhands._build import cross, link, package
+    from manyhands._build import cross, hdf5, link, package
 
     def pip_wheel(python: str, *_: object) -> list[str]:
         return [python, "-m", "pip", "wheel", "--no-deps", "--no-cache-dir"]
@@ -206,6 +206,7 @@ def main() -> int:
     for owner, name, value in [
         (sdk, "find", lambda: Path("sdk")),
         (cross, "pip_wheel", pip_wheel),
+        (hdf5, "prefix", lambda: None),
         (package, "extension_object", lambda root, module, content: content),
         (link, "link_program", lambda *_: b""),
         (builder.Builder, "bytecode", lambda self, sources: sources),

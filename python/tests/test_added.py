@@ -38,7 +38,7 @@ SOURCES = {
         long shared = 1L << 40;
         static PyObject *get(PyObject *self, PyObject *none) { return PyLong_FromLong(shared); }
         static PyObject *shell(PyObject *self, PyObject *none) {
-            return PyBool_FromLong(system("true"));
+            return PyBool_FromLong(system("uname"));
         }
         static PyMethodDef methods[] = {{"get", get, METH_NOARGS},
                                         {"shell", shell, METH_NOARGS}, {0}};
@@ -168,6 +168,53 @@ def test_biopython_aligns_as_it_does_natively(lab):
     assert "`manyhands python add biopython`" in lab.script(script)
     lab.command("add", "biopython")
     assert lab.script(script).endswith("True\n")
+
+
+def test_h5py_exchanges_files_with_the_native_one(lab):
+    lab.install("h5py")
+    script = """
+        import io, h5py, numpy
+
+        def write(scale):
+            with h5py.File("made.h5", "w") as file:
+                grid = file.create_dataset("run/grid", data=numpy.arange(600.0).reshape(20, 30),
+                                           chunks=(5, 5), compression="gzip", fletcher32=True)
+                grid[3, ::2] *= scale
+                file["names"], file.attrs["grid"] = ["α", "beta"], grid.ref
+                file["names"].make_scale("name")
+                rows = numpy.array([(1, 0.5), (2, 1e300)], [("n", ">i2"), ("x", "f8")])
+                file.create_dataset("rows", data=rows, compression="lzf")
+            return open("made.h5", "rb").read()
+
+        def read(content):
+            with h5py.File(io.BytesIO(content)) as file:
+                names = file["names"]
+                return (file[file.attrs["grid"]][3].astype("f4").tolist(), names.is_scale,
+                        list(names.asstr()), file["rows"][:].tolist())
+
+        made = grid.submit(write, 3)
+        if made.exception():
+            raise SystemExit(print(made.exception()))
+        native = write(3)
+        assert read(made.result()) == grid.submit(read, native).result() == read(native)
+        assert "signature not found" in str(grid.submit(read, b"not HDF5" * 99).exception())
+        print("equal")
+    """
+    assert "`manyhands cc --install hdf5` first" in lab.script(script)
+    lab.run(os.environ["MANYHANDS"], "cc", "--install", "hdf5")
+    lab.environment.update(HDF5_LIBDIR="/opt/native/lib", HDF5_MPI="ON")
+    lab.command("add", "h5py")
+    assert lab.script(script).endswith("equal\n")
+    (record,) = lab.folder.glob(".cache/manyhands/python-packages/h5py.*/hdf5.txt")
+    record.write_text(record.read_text() + "-earlier")
+    for program in lab.folder.glob(".cache/manyhands/runtimes/linked.*"):
+        program.unlink()
+    assert "no longer installed" in lab.script("""
+        import h5py
+        with pytest.raises(RuntimeError) as caught:
+            grid.submit(h5py.is_hdf5, "missing.h5").result()
+        print(caught.value)
+    """)
 
 
 def test_astropy_computes_as_it_does_natively(lab):

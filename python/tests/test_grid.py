@@ -315,6 +315,34 @@ def test_private_grid_stops_while_a_forked_process_lives(end):
             time.sleep(0.05)
 
 
+EXITING_CHILD = """
+import os, sys
+from manyhands import Grid
+from manyhands._scratch import scratch_folder
+
+grid = Grid.local()
+calls = [grid.submit(abs, -1), *grid.calls(abs, [-2])]
+folder = scratch_folder()
+path = folder.__enter__()
+if os.fork() == 0:
+    print(len(grid._running()), flush=True)
+    sys.exit(0)
+print(os.wait()[1], path.exists(), [call.result() for call in calls])
+"""
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="needs fork")
+def test_forked_process_exits_and_leaves_the_calls_to_its_parent():
+    with spawn_python(EXITING_CHILD) as program:
+        assert program.stdout.read() == "0\n0 True [1, 2]\n"
+
+
+def test_process_map_of_tqdm_runs_on_a_grid(monkeypatch):
+    process_map = pytest.importorskip("tqdm.contrib.concurrent").process_map
+    monkeypatch.setattr("concurrent.futures.ProcessPoolExecutor", Grid.local)
+    assert process_map(abs, [-1, -2], max_workers=1, disable=True) == [1, 2]
+
+
 @pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
 @pytest.mark.parametrize("position, name", [(0, "coordinator"), (1, "worker")])
 def test_calls_fail_when_a_process_of_a_private_grid_dies(position, name, capfd):

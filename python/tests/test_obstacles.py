@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from manyhands._added.obstacles import AVAILABLE
+from manyhands._added.obstacles import AVAILABLE, INSTALLABLE
 from manyhands._source.packages import compiled_reason
 
 MODULE = "void PyInit_core(void) {}"
@@ -34,12 +34,12 @@ def package(tmp_path, monkeypatch):
     compiled_reason.cache_clear()
 
 
-@pytest.mark.parametrize("library", ["../spectra.libs/libhdf5-0a1b2c3d.so.310.5.1",
-                                     ".libs/libhdf5.so.200"])
+@pytest.mark.parametrize("library", ["../spectra.libs/libnetcdf-0a1b2c3d.so.22.1.0",
+                                     ".libs/libnetcdf.so.19"])
 def test_missing_system_library(package, library):
     build(package / "core.so", MODULE, *linking_to(package / library))
     reason = compiled_reason("spectra")
-    assert "It links to libhdf5," in reason and "image" in reason and "python add" not in reason
+    assert "It links to libnetcdf," in reason and "image" in reason and "python add" not in reason
 
 
 @pytest.mark.parametrize("source, obstacle", [
@@ -51,16 +51,25 @@ def test_other_obstacles(package, source, obstacle):
     assert obstacle in compiled_reason("spectra")
 
 
-@pytest.mark.parametrize("library", ["../spectra.libs/libgsl-0a1b2c3d.so.27", "libspectra.so"])
-def test_installable_and_own_libraries_are_no_obstacle(package, library):
+@pytest.mark.parametrize("library", ["../spectra.libs/libz-0a1b2c3d.so.1", "libspectra.so"])
+def test_included_and_own_libraries_are_no_obstacle(package, library):
     build(package / "core.so", MODULE, "-lm", *linking_to(package / library))
     assert "`manyhands python add spectra`" in compiled_reason("spectra")
+
+
+def test_installable_libraries_are_advised_first(package):
+    names = "libhdf5-0a1b2c3d.so.310", "libhdf5_serial_hl.so.200", "libgsl.so.27"
+    flags = [flag for name in names for flag in linking_to(package / "../spectra.libs" / name)]
+    build(package / "core.so", MODULE, *flags)
+    assert compiled_reason("spectra").endswith(
+        "`manyhands cc --install gsl hdf5` first, then build spectra with `manyhands python add`")
 
 
 def test_every_installable_library_is_known():
     manual = (Path(__file__).parents[2] / "docs/programs.md").read_text()
     names = re.findall(r"(\w+)`", re.search(r"--install zlib` \(or [^)]*", manual)[0])
-    files = {"zlib": "z", "bzip2": "bz2", "xz": "lzma", "fftw": "fftw3", "eigen": None}
+    files = {"zlib": "z", "bzip2": "bz2", "xz": "lzma", "eigen": None}
     libraries = [files.get(name, name) for name in names]
     assert len(libraries) >= 9
-    assert [name for name in libraries if name and not AVAILABLE.fullmatch(name)] == []
+    others = {name for name in libraries if name and not AVAILABLE.fullmatch(name)}
+    assert others | {"hdf5"} == set(INSTALLABLE.values())

@@ -1,7 +1,9 @@
 """What cannot be sent causes no refusal unless a call reaches it."""
 
+import functools
 import multiprocessing
 import re
+import types
 
 import pytest
 
@@ -115,3 +117,19 @@ def always_meshed(radius):
 def test_what_every_call_reaches_is_refused_at_once(function, message):
     with pytest.raises(CannotTravel, match=re.escape(message)):
         packed(function, modules=MODULES)
+
+
+TOOLBOX = types.SimpleNamespace(evaluate=sum)
+
+
+def with_toolbox(use):
+    return TOOLBOX.evaluate([1, 2]) if use == "evaluate" else list(TOOLBOX.map(abs, [1]))
+
+
+def test_global_may_hold_the_grid(monkeypatch):
+    grid = manyhands.Grid(in_process=True)
+    monkeypatch.setitem(vars(TOOLBOX), "map", functools.partial(grid.map))
+    monkeypatch.setitem(vars(TOOLBOX), "grid", grid)
+    plain, nested = outcomes(with_toolbox, "evaluate", "map")
+    assert plain["ok"] == 3 and not plain.get("notices")
+    assert "uses TOOLBOX: a function on the grid cannot use" in nested["error"]["message"]

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Dict, List, NamedTuple, Optional, Set, Tuple
 
 from .. import Grid
-from .._build import cross, link, package
+from .._build import cross, hdf5, link, package
 from .._build.package import Files, Package, canonical
 from .._sandbox.bytecode import bytecode
 from . import addresses, installed, piplib, projects, provenance, sdk, store, uv_settings
@@ -202,7 +202,7 @@ class Builder:
         local = installed.find(built.name)
         if built.sources and built.origin.startswith("/"):
             return True  # the scientist's own choice, which each call checks
-        if changed_source(built):
+        if changed_source(built) or hdf5.is_outdated(earlier.folder):
             return False
         if requirement.url and not (local and local.address):
             if addresses.redact(requirement.url) != record.address:

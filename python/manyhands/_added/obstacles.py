@@ -6,7 +6,7 @@ import itertools
 import mmap
 import re
 from pathlib import Path
-from typing import Iterable, Iterator, List, NamedTuple, Optional
+from typing import Iterable, Iterator, List, NamedTuple, Optional, Set, Tuple
 
 COMPILED = re.compile(r"\.(so[.\d]*|pyd|dll|dylib)$")
 
@@ -20,11 +20,14 @@ LIBRARY = re.compile(rb"\0lib([A-Za-z][\w+]*)[\w.+-]*?\.(?:so(?:\.\d+)*|dylib)(?
 
 AVAILABLE = re.compile(
     r"c|m|dl|rt|util|pthread|mvec|gcc_s|stdc\+\+|c\+\+\w*|System|python\w*|atomic|gfortran|quadmath"
-    r"|g?omp|iomp5|\w*blas\w*|\w*lapack\w*|mkl\w*"
-    r"|z|bz2|lzma|gmp\w*|mpfr|gsl\w*|fftw3\w*|boost\w*"
+    r"|g?omp|iomp5|\w*blas\w*|\w*lapack\w*|mkl\w*|z|bz2|lzma"
 )
-"""What the toolchain has, and what `manyhands cc --install` builds. The libraries of file formats
-do not count: each module would link a copy of its own, and they must share their state."""
+"""The libraries that the toolchain and the runtimes have."""
+
+INSTALLABLE = {"gmp": "gmp", "mpfr": "mpfr", "gsl": "gsl", "fftw3": "fftw", "boost": "boost",
+               "hdf5": "hdf5"}
+"""The names for `manyhands cc --install`, by the start of a library's name. netCDF and htslib do
+not count: each module would link a copy of its own, and they must share their state."""
 
 
 class Binary(NamedTuple):
@@ -33,20 +36,32 @@ class Binary(NamedTuple):
     libraries: List[str]
 
 
-def obstacle(paths: Iterable[str]) -> Optional[str]:
-    """Why the package in these files and folders cannot be added, as a predicate; or None."""
+class Needs(NamedTuple):
+    obstacle: Optional[str] = None
+    """Why the package cannot be added, as a predicate."""
+    libraries: Tuple[str, ...] = ()
+    """What `manyhands cc --install` must build first."""
+
+
+def needs(paths: Iterable[str]) -> Needs:
+    """What it takes to add the package in these files and folders."""
     found = [(path, inspect(path)) for path in itertools.islice(binaries(paths), FILES_MAX)]
     # Libraries that are copied into a wheel are in hidden folders or beside the package.
     own = {re.split(r"[.-]", path.name)[0] for path, _ in found if path.parent.name[:1] != "."}
     known = [binary for _, binary in found if binary is not None]
     if any(binary.is_rust for binary in known):
-        return "is written in Rust"
+        return Needs("is written in Rust")
     if known and not any(binary.is_module for binary in known):
-        return "loads its library with ctypes or CFFI"
+        return Needs("loads its library with ctypes or CFFI")
+    libraries: Set[str] = set()
     for name in (name for binary in known for name in binary.libraries):
-        if not AVAILABLE.fullmatch(name) and f"lib{name}" not in own:
-            return f"links to lib{name}"
-    return None
+        if AVAILABLE.fullmatch(name) or f"lib{name}" in own:
+            continue
+        recipes = [recipe for start, recipe in INSTALLABLE.items() if name.startswith(start)]
+        if not recipes:
+            return Needs(f"links to lib{name}")
+        libraries.update(recipes)
+    return Needs(libraries=tuple(sorted(libraries)))
 
 
 def binaries(paths: Iterable[str]) -> Iterator[Path]:

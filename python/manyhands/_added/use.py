@@ -8,15 +8,16 @@ import os
 import shlex
 import subprocess
 import sys
-import tempfile
 from importlib import metadata
 from pathlib import Path
 from typing import AbstractSet, FrozenSet, List, Optional, Tuple
 
 from .. import _runtime
+from .._build import hdf5
 from .._build.link import link_program
 from .._build.package import LIBRARY, Package, sha256
 from .._runtime import Runtime
+from .._scratch import scratch_folder
 from .._values import CannotTravel
 from . import addresses, installed, provenance, sdk, store
 
@@ -112,9 +113,12 @@ def program_of(runtime: Runtime, profile: Optional[str] = None) -> Path:
             objects = {name: it for name, it in sdk.objects(root).items()
                        if name in runtime.extensions}
             for folder, package in packages.items():
+                if hdf5.is_outdated(folder):
+                    raise RuntimeError(f"the HDF5 that {package.name} was built with is no longer "
+                                       f"installed; run `{hdf5.INSTALL}`, and add it again")
                 objects.update(package.objects(folder))
             program.parent.mkdir(parents=True, exist_ok=True)
-            with tempfile.TemporaryDirectory(dir=program.parent) as scratch:
+            with scratch_folder(parent=program.parent) as scratch:
                 try:
                     Path(scratch, key).write_bytes(link_program(root, objects))
                 except subprocess.CalledProcessError:

@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Dict, List
 
 from .._program import find_program
+from . import hdf5
 
 COMPILERS = {"CC": ("gcc", "cc"), "CXX": ("g++", "c++"), "FC": ("gfortran", "fc")}
 """By variable: the name under which builds know a compiler, and its subcommand."""
@@ -64,6 +65,7 @@ def pip_wheel(python: str, sdk: Path, scratch: Path) -> List[str]:
         cross_file.write_text(text)
     variables = {
         **compilers,
+        **hdf5.build_variables(),
         "LDSHARED": shlex.join([compilers["CC"], "-shared"]),
         "LDCXXSHARED": shlex.join([compilers["CXX"], "-shared"]),
         "SKBUILD_STRICT_CONFIG": "false",  # else scikit-build-core refuses Meson's setting

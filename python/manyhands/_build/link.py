@@ -6,10 +6,10 @@ import json
 import subprocess
 import tempfile
 from pathlib import Path
-from typing import Iterator, Mapping
+from typing import Iterator, List, Mapping, Tuple, Union
 
 from .._program import find_program
-from . import symbols
+from . import hdf5, symbols
 
 SHARED_LIBRARY = b"!<manyhands shared library>\n"
 """The format is that of toolchain/src/link/shared_library/bundle.rs."""
@@ -23,6 +23,9 @@ THREAD_LOCALS = ("__wasm_lpad_context", "_ZSt11__once_call", "_ZSt15__once_calla
 """Variables of libstdc++. `wasm-ld -r` refuses them as undefined, so they get weak definitions."""
 
 STACK_BYTES = 16 << 20
+
+Input = Union[str, bytes]
+"""An argument of the linker, or the content of an object or archive."""
 
 LOADER = """\
 void *init{index}(void) __asm__({init});
@@ -38,26 +41,48 @@ def init_symbol(module: str) -> str:
     return f"PyInit.{module}"
 
 
-def linker_inputs(sdk: Path, library: bytes, scratch: Path) -> Iterator[str]:
-    """The inputs of a shared library, without those that a runtime provides."""
+def entries(library: bytes) -> Iterator[Tuple[Input, bool]]:
+    """The inputs of a shared library, and whether each is linked whole."""
     if not library.startswith(SHARED_LIBRARY):
         raise ValueError("it was not compiled from C, C++ or Fortran by this build")
     header, _, files = library.partition(b"\n\n")
-    common, start = list((sdk / "lib").iterdir()), 0
-    for index, line in enumerate(header.decode().split("\n")[1:]):
+    start = 0
+    for line in header.decode().split("\n")[1:]:
         is_whole, argument = line.startswith("+"), line[1:]
         if argument.isdecimal():
-            size = int(argument)
-            content, start = files[start:start + size], start + size
+            yield files[start:start + int(argument)], is_whole
+            start += int(argument)
+        else:
+            yield argument, is_whole
+
+
+def is_among(entry: Input, archives: Mapping[str, Path]) -> bool:
+    """Whether an input is the `-l` option or a copy of one of the archives."""
+    if isinstance(entry, str):
+        return entry in archives
+    paths = archives.values()
+    return any(it.stat().st_size == len(entry) and it.read_bytes() == entry for it in paths)
+
+
+def uses(library: bytes, archives: Mapping[str, Path]) -> bool:
+    """Whether a shared library links one of the archives."""
+    return any(is_among(entry, archives) for entry, _ in entries(library))
+
+
+def linker_inputs(sdk: Path, library: bytes, scratch: Path) -> Iterator[str]:
+    """The inputs of a shared library, without those that a runtime provides."""
+    provided = {it.name: it for it in (sdk / "lib").iterdir()} | hdf5.archives(hdf5.prefix())
+    for index, (entry, is_whole) in enumerate(entries(library)):
+        if is_among(entry, provided):
+            continue
+        if isinstance(entry, bytes):
             # Builds take NumPy's static libraries from the native NumPy.
-            if content.startswith(b"!<arch>") and b"`\n\x7fELF" in content:
+            if entry.startswith(b"!<arch>") and b"`\n\x7fELF" in entry:
                 continue
-            if any(it.stat().st_size == size and it.read_bytes() == content for it in common):
-                continue
-            argument = str(scratch / f"{index}.o")
-            Path(argument).write_bytes(content)
-        if argument.removeprefix("-l") not in COMMON:
-            yield from ("-Wl,--whole-archive" if is_whole else "-Wl,--no-whole-archive", argument)
+            (scratch / f"{index}.o").write_bytes(entry)
+            entry = str(scratch / f"{index}.o")
+        if entry.removeprefix("-l") not in COMMON:
+            yield from ("-Wl,--whole-archive" if is_whole else "-Wl,--no-whole-archive", entry)
 
 
 def extension_object(sdk: Path, module: str, library: bytes) -> bytes:
@@ -88,13 +113,19 @@ def extension_table(objects: Mapping[str, Path]) -> str:
     return "\n".join([*lines, *entries, "{0}};\n"])
 
 
+def shared_archives(objects: Mapping[str, Path]) -> List[Path]:
+    """The libraries that the packages of these objects need, beyond those of the SDK."""
+    prefixes = {hdf5.recorded(path.parent) for path in objects.values()}
+    return sorted({it.resolve() for prefix in prefixes for it in hdf5.archives(prefix).values()})
+
+
 def link_program(sdk: Path, objects: Mapping[str, Path]) -> bytes:
     """Links the interpreter with the object of each module, and returns the step program."""
     with tempfile.TemporaryDirectory() as folder:
         table, program = Path(folder, "extensions.c"), Path(folder, "python.wasm")
         table.write_text(extension_table(objects))
         inputs = [sdk / "lib/python.o", table, *map(objects.get, sorted(objects))]
-        inputs += sorted(sdk.glob("lib/*.a"))
+        inputs += sorted(sdk.glob("lib/*.a")) + shared_archives(objects)
         command = [find_program(), "cc", "-mexec-model=reactor", "-fno-lto", "-o", str(program)]
         command += [f"-Wl,-z,stack-size={STACK_BYTES}", *(f"-Wl,--wrap={it}" for it in WRAPPED)]
         subprocess.run([*command, *map(str, inputs), "-lstdc++", "-Wl,--strip-debug"], check=True)

@@ -12,7 +12,8 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Callable, Dict, List
 
-from .link import extension_object
+from . import hdf5
+from .link import extension_object, uses
 
 ARCHIVES = "usr/local/lib/packages"
 """Where python/runtime/overlay/_site_packages.py looks for the packages."""
@@ -102,6 +103,13 @@ def top_level_modules(files: Files) -> List[str]:
     return sorted(filter(str.isidentifier, names))
 
 
+def record_hdf5(library: bytes, folder: Path) -> None:
+    """Records which HDF5 the package in `folder` uses, if this module of it links one."""
+    prefix = hdf5.prefix()
+    if prefix and uses(library, hdf5.archives(prefix)):
+        (folder / hdf5.RECORD).write_text(str(prefix), "utf-8")
+
+
 def convert(sdk: Path, files: Files, folder: Path, compiler: Callable[[Files], Files]) -> Package:
     """Writes the archive and the objects. `compiler` runs `bytecode` in the sandbox's version."""
     library: Files = {}
@@ -117,6 +125,7 @@ def convert(sdk: Path, files: Files, folder: Path, compiler: Callable[[Files], F
                 raise ValueError(f"{name} is not an extension module: {error}") from None
             (folder / f"{module}.o").write_bytes(linked)
             library[f"{path}.so"], extensions[module] = b"", sha256(linked)
+            record_hdf5(content, folder)
         elif not (FOR_DEVELOPERS.search(name) or TESTS.search(name)):
             (sources if name.endswith(".py") else library)[name] = content
     library.update(compiler(sources))

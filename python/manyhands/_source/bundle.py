@@ -15,13 +15,14 @@ from .._image import Image
 from .._notices import INT32
 from .._release import runtimes
 from .._runtime import Runtime
+from .._sandbox import objects
 from .._values import CannotTravel
 from . import extensions, formulas, hazards, numba, patches, seeds, settings, views
 from .choice import Choice, ImageChoice, choose, in_image, is_importable, top
 from .packages import is_dependency
 from .packets import CallPickler, Sink
 from .pickler import PROTOCOL, Pickler
-from .program import NO_GRID, Program
+from .program import NO_GRID, Program, Step
 from .provision import provision
 from .reach import function_of, reached_from
 from .scheduler import Stage
@@ -155,7 +156,11 @@ def complete_state(program: Program, name: str, setup: Setup) -> Tuple[bytes, Pi
 
 def pickled(program: Program, name: str, setup: Setup, roots: Set[int]) -> Tuple[bytes, Pickler]:
     """The definitions, their state and the initializer, and the pickler that has seen them."""
-    initializer = None if setup.initializer is None else (setup.initializer, setup.initargs)
+    arguments = Step("initargs", objects.same, (setup.initargs,))
+    # tqdm's initializer shares a lock on the terminal, which calls do not write to.
+    is_for_terminal = getattr(setup.initializer, "__qualname__", "") == "tqdm.set_lock"
+    is_needed = setup.initializer is not None and not is_for_terminal
+    initializer = (setup.initializer, arguments) if is_needed else None
     while True:
         file, required = io.BytesIO(), dict(program.required)
         pickler = Pickler(file, program)

@@ -49,6 +49,9 @@ DISCOVERY = [
     *("builtins.globals", "builtins.eval", "builtins.exec", "builtins.__import__", "sys.modules"),
     *("importlib.import_module", "importlib.util.find_spec", "inspect.getmembers"),
 ]
+PROCESSES = ["multiprocessing.current_process", "multiprocessing.parent_process"]
+MAIN_PROCESS = "a call runs in a main process, which has no parent and no pool's number"
+
 METHODS = {"__subclasses__": REFERENCED_ONLY, "timestamp": ZONE, "astimezone": ZONE}
 """Hazards that are recognised by the attribute name alone."""
 
@@ -64,11 +67,13 @@ HAZARDS: Dict[str, str] = {
     "sys.maxsize": MAXSIZE,
     "builtins.hash": HASH,
     "os.cpu_count": "the sandbox has one core",
+    **dict.fromkeys(PROCESSES, MAIN_PROCESS),
     **dict.fromkeys(DISCOVERY, REFERENCED_ONLY),
 }
 NATIVE: Dict[str, str] = {
     **dict.fromkeys(LOCAL_TIMES, ZONE),
     **dict.fromkeys(DISCOVERY, REFERENCED_ONLY),
+    **dict.fromkeys(PROCESSES, MAIN_PROCESS),
     **dict.fromkeys(("os.getpid", "platform.node", "socket.gethostname"), IDENTITY),
 }
 """The hazards in an image."""

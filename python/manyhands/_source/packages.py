@@ -11,7 +11,7 @@ import sys
 from importlib import metadata
 from typing import Collection, Dict, FrozenSet, Iterable, List, Optional, Set, Tuple
 
-from .._added.obstacles import obstacle
+from .._added.obstacles import needs
 from .._build.package import canonical
 from .._sandbox import stand_ins
 from .._values import CannotTravel
@@ -178,15 +178,18 @@ def compiled_reason(top: str) -> str:
     if top in getattr(sys, "stdlib_module_names", ()) or spec is None:
         return f"it needs the standard module {top}, which the sandbox lacks"
     folders = [spec.origin or "", *(spec.submodule_search_locations or ())]
-    reason = obstacle(folders)
-    if reason is not None:
-        return (f"it needs {top}, a compiled package that the sandbox lacks. It {reason}, so "
-                "run it natively with `Grid(image=...)`")
+    obstacle, libraries = needs(folders)
+    reason = f"it needs {top}, a compiled package that the sandbox lacks"
+    if obstacle is not None:
+        return f"{reason}. It {obstacle}, so run it natively with `Grid(image=...)`"
     if any("-packages" in folder for folder in folders):
-        advice = f"`manyhands python add {distribution_of(top)}`"
+        argument, explanation = distribution_of(top), ""
     else:
-        advice = "`manyhands python add PATH`, with its source file or project folder"
-    return f"it needs {top}, a compiled package that the sandbox lacks; build it with {advice}"
+        argument, explanation = "PATH", ", with its source file or project folder"
+    if libraries:
+        return (f"{reason}; run `manyhands cc --install {' '.join(libraries)}` first, then build "
+                f"{argument} with `manyhands python add`{explanation}")
+    return f"{reason}; build it with `manyhands python add {argument}`{explanation}"
 
 
 def distribution_of(top: str) -> str:

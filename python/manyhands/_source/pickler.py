@@ -9,7 +9,7 @@ import sys
 import types
 from typing import Any, Callable, Dict, List, Optional, Set, Tuple
 
-from .._sandbox import definitions, generators
+from .._sandbox import definitions, generators, stand_ins
 from .._sandbox.objects import is_array, reduce_view, root_of
 from .._values import CannotTravel
 from .._values.records import is_library
@@ -131,6 +131,8 @@ class Pickler(pickle.Pickler, Scheduler):
     def instance(self, value: Any) -> Any:
         """Reduces any other object: by name if a library exports it, otherwise by value."""
         kind = type(value)
+        if is_grid(value.__self__ if issubclass(kind, types.MethodType) else value):
+            return self.grid_stand_in(value)
         if generators.is_generator(value):
             self.generators.append(value)
         if "cython_function" in kind.__name__ or self.program.is_native and is_binding(value):
@@ -155,6 +157,12 @@ class Pickler(pickle.Pickler, Scheduler):
         if package is not None:
             self.program.require(package, self.step.label.partition(" uses ")[0])
         return self.library_object(value)
+
+    def grid_stand_in(self, value: Any) -> Any:
+        """A stand-in for a grid or its method inside of a global, such as a toolbox."""
+        if self.step.global_key() is None or value is self.step.arguments[-1]:
+            raise CannotTravel(NO_GRID)
+        return stand_ins.MissingGlobal, (f"{self.step.label}: {NO_GRID}",)
 
     def locate(self, value: Any) -> Optional[Tuple[str, str]]:
         """The library module and path that refer to this exact object."""
@@ -181,6 +189,11 @@ class Discard:
 
     def write(self, data: Any) -> None:
         """Ignores the data."""
+
+
+def is_grid(value: Any) -> bool:
+    kind = type(value)
+    return kind.__name__ in ("Grid", "Pool") and str(kind.__module__).startswith("manyhands")
 
 
 def is_binding(value: Any) -> bool:
