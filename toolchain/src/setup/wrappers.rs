@@ -33,6 +33,16 @@ const STRIP: &str = r#"while [ $# -gt 0 ]; do
 done
 [ -z "$output" ] || [ "$input" = "$output" ] || cp "$input" "$output""#;
 
+/// Adds the cross file to Meson's `setup`, which is also its default command.
+const MESON: &str = r#"case " $* " in *" --cross-file"*) ;; *)
+    case $1 in
+        compile | configure | devenv | dist | env2mfile | fmt | format | help | init | install | \
+        introspect | reprotest | rewrite | runpython | subprojects | test | unstable-* | wrap | \
+        -h | -v | --help | --internal | --version) ;;
+        *) [ "$1" != setup ] || shift; set -- setup --cross-file "${0%/*/*}/meson.ini" "$@" ;;
+    esac
+esac"#;
+
 /// Name and text of each wrapper. `program` is this executable.
 pub(crate) fn scripts(program: &Path, tools: &Tools, host: &SearchPaths) -> Vec<(String, String)> {
     let exec =
@@ -73,6 +83,8 @@ pub(crate) fn scripts(program: &Path, tools: &Tools, host: &SearchPaths) -> Vec<
     let (ours, probed) = (exec(program, "cc"), on_host("ld"));
     let linker = format!("case \" $* \" in *' -r '* | *' -shared '*) {ours} ;; esac\n{probed}");
     scripts.push(("ld".to_owned(), linker));
+    let meson = host.program("meson").map(|path| format!("{MESON}\n{}", exec(&path, "")));
+    scripts.extend(meson.map(|script| ("meson".to_owned(), script)));
     scripts.into_iter().map(|(name, command)| (name, format!("#!/bin/sh\n{command}\n"))).collect()
 }
 

@@ -67,6 +67,7 @@ int main(void) {
     real_functions();
     powers();
     complex_functions();
+    show(remainderl(10, 0x1.6666666666666666p-1L));
     long double scanned;
     sscanf("1.25e-3000", "%Lf", &scanned);
     printf("%Lg %.17Lf %Le\n", scanned, M_PIl, strtold("7e4000", NULL));

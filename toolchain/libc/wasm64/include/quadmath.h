@@ -84,6 +84,7 @@ __extension__ typedef _Complex __float128 __complex128;
 MANYHANDS_QUAD_FUNCTIONS(MANYHANDS_QUAD_DECLARE)
 
 int isinfq(__float128), isnanq(__float128), finiteq(__float128), signbitq(__float128);
+int issignalingq(__float128);
 void sincosq(__float128, __float128 *sine, __float128 *cosine);
 __complex128 cexpiq(__float128), clog10q(__complex128);
 __float128 strtoflt128(const char *text, char **end);

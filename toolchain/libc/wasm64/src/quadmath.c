@@ -13,6 +13,7 @@ MANYHANDS_QUAD_FUNCTIONS(DEFINE)
 
 OURS int isinfq(__float128 x) { return __builtin_isinf_sign(x); }
 OURS int isnanq(__float128 x) { return __builtin_isnan(x); }
+OURS int issignalingq(__float128 x) { return __builtin_issignaling(x); }
 OURS int finiteq(__float128 x) { return __builtin_isfinite(x); }
 OURS int signbitq(__float128 x) { return __builtin_signbit(x) != 0; }
 

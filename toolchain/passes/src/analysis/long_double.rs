@@ -94,6 +94,8 @@ fn is_library(name: &str) -> bool {
         || name.starts_with("manyhands_") && !is_entry
         // Fortran's runtime has a case for each kind.
         || name.starts_with("_gfortran") || name.starts_with("_FortranA") && !name.ends_with("10")
+        // So have HDF5's conversions.
+        || name.starts_with("H5T__")
         || CONVERSIONS.iter().any(|part| name.contains(part))
 }
 
@@ -108,6 +110,13 @@ mod tests {
         );
         let call = long_double_call(&wat::parse_str(module).unwrap())?;
         Some(format!("{} in {}", call.called, call.caller))
+    }
+
+    #[test]
+    fn conversions_of_hdf5_do_not_count() {
+        let conversion = "(func $H5T__conv_ldouble_int (call $__multf3))";
+        let table = "(table funcref (elem $H5T__conv_ldouble_int))";
+        assert_eq!(find_call(&format!("{conversion} {table}")), None);
     }
 
     #[test]

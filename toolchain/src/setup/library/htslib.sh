@@ -10,3 +10,5 @@ make libhts.a install-pkgconfig prefix="$PREFIX" CFLAGS="$CFLAGS -w" NONCONFIGUR
 for name in htscodecs z bz2 lzma; do ar qLs libhts.a "$(gcc -print-file-name="lib$name.a")"; done
 cp libhts.a "$DESTDIR$PREFIX/lib"
 cp htslib/*.h "$DESTDIR$PREFIX/include/htslib"
+# Builds name these for a static htslib, although this one does not use them.
+for name in crypto curl deflate; do ar rc "$DESTDIR$PREFIX/lib/lib$name.a"; done
