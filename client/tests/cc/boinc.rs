@@ -107,7 +107,8 @@ pub(crate) fn import_finds_the_inputs_of_each_unit() -> Result<(), String> {
         ["table", "a", "b"].map(|it| format!("<file_ref><open_name>{it}</open_name></file_ref>"));
     let rest = "<command_line>{x} 'y z'</command_line><rsc_memory_bound>9e9</rsc_memory_bound>";
     folder.write("in", &format!("<workunit>{}{rest}</workunit>", files.concat()));
-    folder.write("out", "<result></result>");
+    let output = "<file_ref><open_name>rare</open_name><optional/></file_ref>";
+    folder.write("out", &format!("<result>{output}</result>"));
     folder.write(
         "a.c",
         r#"#include <stdio.h>
@@ -130,5 +131,10 @@ pub(crate) fn import_finds_the_inputs_of_each_unit() -> Result<(), String> {
     assert_eq!(fs::read(folder.0.path().join("job.toml")).unwrap(), before);
     folder.expect(&format!("{import} 'e[1]' --to d/e.toml; $M check d/e.toml"), 0, "|x*|T74");
     folder.expect(&format!("{import} d/u1 --to f.toml --input a=none"), 2, "no file for `a`");
+    folder.expect(
+        &format!("rm d/u2/b; {import} d --to g.toml"),
+        2,
+        "d/u2/a lacks one of the others",
+    );
     Ok(())
 }

@@ -31,14 +31,13 @@ const MAPPED: &str = "\
     command_line min_quorum max_total_results delay_bound rsc_memory_bound rsc_disk_bound \
     rsc_fpops_bound number file_number name file_name open_name physical_name max_nbytes url \
     copy_file generated_locally upload_when_present sticky no_delete report_on_rpc md5_cksum \
-    nbytes";
+    nbytes optional";
 
 /// What replaces the other elements, if anything does.
-const REPLACEMENTS: [(&str, &str); 6] = [
+const REPLACEMENTS: [(&str, &str); 5] = [
     ("target_nresults", "the grid starts `quorum.size` replicas, and more if it needs them"),
     ("max_error_results max_success_results", "`quorum.replicas` bounds all attempts"),
     ("rsc_fpops_est credit", "the grid measures run times and credit"),
-    ("optional", "any output may be missing on the grid, but `check` fails without one"),
     ("no_validate", "replicas must agree on every output; remove this one from `outputs`"),
     ("gzip gzip_when_done gzipped_nbytes", "files are transferred as they are"),
 ];
@@ -70,7 +69,11 @@ impl Job {
         let args = words.iter().map(|it| it.replace('{', "{{").replace('}', "}}"));
         let outputs = output.outputs().map_err(Failure::bad_input)?;
         let (args, outputs) = (Value::from(args.collect::<Vec<_>>()), Value::from(outputs));
-        job.add_units(inputs, &format!("args = {args}\noutputs = {outputs}\n"))?;
+        let mut program = format!("args = {args}\noutputs = {outputs}\n");
+        if let optional @ [_, ..] = &output.optional_outputs()[..] {
+            _ = writeln!(program, "optional = {}", Value::from(optional.to_vec()));
+        }
+        job.add_units(inputs, &program)?;
         Ok(job)
     }
 
@@ -161,9 +164,19 @@ impl Job {
     }
 }
 
+/// What the files of one unit have in common.
+type Key = fn(&Path) -> Option<&OsStr>;
+
+/// A file whose `key` is missing in another list, if other files are paired by that key.
+fn without_partner<'a>(lists: &[&'a [PathBuf]], key: Key) -> Option<&'a PathBuf> {
+    let sets = lists.iter().map(|list| list.iter().map(|it| key(it)).collect::<BTreeSet<_>>());
+    let common = sets.reduce(|one, other| &one & &other).filter(|it| !it.is_empty())?;
+    lists.iter().copied().flatten().find(|it| !common.contains(&key(it)))
+}
+
 /// The names of the units, whose files in `lists` share a folder or a file name's stem.
 fn unit_names(lists: &[&[PathBuf]]) -> Result<Vec<String>, Failure> {
-    let keys: [fn(&Path) -> Option<&OsStr>; 2] = [Path::file_stem, |it| it.parent()?.file_name()];
+    let keys: [Key; 2] = [Path::file_stem, |it| it.parent()?.file_name()];
     let names = keys.into_iter().find_map(|key| {
         let keys: Vec<Vec<_>> =
             lists.iter().map(|it| it.iter().map(|it| key(it)).collect()).collect();
@@ -171,7 +184,10 @@ fn unit_names(lists: &[&[PathBuf]]) -> Result<Vec<String>, Failure> {
         (is_unique && keys.iter().all(|it| *it == keys[0])).then(|| keys[0].clone())
     });
     let names = names.ok_or_else(|| {
-        Failure::bad_input("cannot tell which input files belong to the same unit")
+        let partner = keys.into_iter().find_map(|key| without_partner(lists, key));
+        let detail = partner.map(|it| format!(": {} lacks one of the others", it.display()));
+        let detail = detail.unwrap_or_default();
+        Failure::bad_input(format!("cannot tell which input files belong to the same unit{detail}"))
             .hint("put the files of a unit into one subfolder, or give them the same name")
     })?;
     if names.len() > STAGES_MAX {

@@ -100,6 +100,12 @@ impl Template {
         self.file_refs.iter().map(|it| value(it, "open_name").ok_or(NO_NAME)).collect()
     }
 
+    /// The logical names of the outputs that a unit need not write.
+    pub(super) fn optional_outputs(&self) -> Vec<&str> {
+        let is_optional = |it: &&Fields| it.get("optional").is_some_and(|flag| flag != "0");
+        self.file_refs.iter().filter(is_optional).filter_map(|it| value(it, "open_name")).collect()
+    }
+
     /// Whether the inputs' numbers pair them differently than their order does.
     pub(super) fn has_misleading_numbers(&self) -> bool {
         self.file_refs.iter().zip(&self.file_infos).any(|(reference, info)| {
