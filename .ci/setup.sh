@@ -50,9 +50,9 @@ make_venv() {
 
 install_tools() {
     local packages=(bubblewrap chromium cmake curl f2c firefox-esr flake8 gfortran haproxy
-        libboinc-app-dev make meson mypy nginx-light ninja-build openssl patch pebble pgbouncer
-        postgresql python3-aiosmtpd shellcheck systemd unzip wasi-libc wget xz-utils
-        {clang,flang,lld,llvm}-22 lib{clang-rt,c++,c++abi}-22-dev-wasm32)
+        hdf5-tools libboinc-app-dev make meson mypy netcdf-bin nginx-light ninja-build openssl patch
+        pebble pgbouncer postgresql python3-aiosmtpd shellcheck systemd unzip wasi-libc wget
+        xz-utils {clang,flang,lld,llvm}-22 lib{clang-rt,c++,c++abi}-22-dev-wasm32)
     command -v npm >/dev/null || packages+=(nodejs npm)
     apt_install "${packages[@]}"
     conda_environment servers "${conda_packages[@]}" >/dev/null

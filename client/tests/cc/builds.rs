@@ -182,6 +182,8 @@ pub(crate) fn meson_probes_find_the_platform() -> Result<(), String> {
     folder.write("main.c", "int main(void) { return SIZE; }");
     let setup = "meson setup --cross-file $($M cc --print-env | sed -n '$s/.* //p') build";
     folder.expect(&format!("{setup}; ninja -C build; $M cc-run build/program"), 8, "");
+    let script = "$M cc --run sh -c 'meson setup other && meson compile -C other'";
+    folder.expect(&format!("{script}; $M cc-run other/program"), 8, "");
     Ok(())
 }
 

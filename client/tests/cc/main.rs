@@ -7,6 +7,7 @@ mod abi;
 mod alone;
 mod boinc;
 mod builds;
+mod check;
 mod differential;
 mod fortran;
 mod output;
@@ -90,7 +91,10 @@ const TESTS: &[(&str, Test)] = trials!(
     tutorial::tutorial_ends_with_verified_results,
     c_program_uses_threads_and_files,
     check_compares_a_c_program_with_its_native_build,
-    check_names_a_missing_file_and_the_input_that_adds_it,
+    check::missing_file_is_named_with_the_input_that_adds_it,
+    check::missing_folder_is_named_with_the_input_that_adds_it,
+    check::fma_in_the_native_build_is_named,
+    check::binary_formats_are_compared_by_their_content,
     edited_copy_of_a_source_is_announced,
     parser_of_shell_commands_survives_fuzzing,
     cxx_program_uses_the_standard_library,
@@ -202,20 +206,6 @@ fn c_program_uses_threads_and_files() -> Result<(), String> {
     );
     folder.manyhands("cc -Werror=all -o program program.c -lm -lpthread");
     assert_eq!(folder.manyhands("cc-run program last"), "last 42 -1 0.500\n");
-    Ok(())
-}
-
-fn check_names_a_missing_file_and_the_input_that_adds_it() -> Result<(), String> {
-    let folder = Folder::new()?;
-    folder.write("helium.dat", "0.245\n");
-    let source = r#"#include <stdio.h>
-        int main(void) { FILE *table = fopen(TABLE, "r"); return !table || getc(table) != '0'; }"#;
-    folder.write("a.c", source);
-    folder.write("job.toml", "name = 'a'\nmodule = 'a.out'\n");
-    let build = r#"$M cc -DTABLE="\"$PWD/helium.dat\"" a.c; $M check job.toml >log || cat log"#;
-    folder.expect(build, 0, "helium.dat`, which the native program can open here");
-    let add = r#"echo "input = [$(grep -o '{ file = [^}]*}' log)]" >>job.toml; $M check job.toml"#;
-    folder.expect(add, 0, "✓ two runs gave identical results");
     Ok(())
 }
 

@@ -237,6 +237,16 @@ fn varying_line_does_not_hide_a_real_difference() {
 }
 
 #[test]
+fn date_is_told_from_a_wrong_result() {
+    for (count, is_wrong) in [(1, false), (2, true)] {
+        let script = format!("echo built in $(date +%Y); echo count {count}");
+        let text =
+            Project::printing("", "built in 1970\ncount 1\n", &script).expect(NATIVE, 1, &[]);
+        assert_eq!([text.contains("--sanitize"), !text.contains("have a date")], [is_wrong; 2]);
+    }
+}
+
+#[test]
 fn largest_difference_is_shown_with_the_tolerance_that_passes() {
     let script = "echo 1.00100; echo 2.0 3.9; echo 7.1";
     let project = Project::printing("", "1.00000\n2.0 3.0\n7.0\n", script);
@@ -245,6 +255,8 @@ fn largest_difference_is_shown_with_the_tolerance_that_passes() {
     project.expect(&format!("{NATIVE} --tolerance 3e-1"), 0, &["within the tolerance"]);
     let counts = Project::printing("", "1.0 5\n", "echo 1.1 6");
     assert!(!counts.expect(NATIVE, 1, &["largest relative"]).contains("would accept"));
+    let hidden = Project::printing("", "1.01\nE nan\n", "echo 1.02; echo E 12.5");
+    hidden.expect(NATIVE, 1, &["difference that is no rounding at line 2, column 3", "E nan"]);
 }
 
 #[test]
@@ -262,6 +274,10 @@ fn run_without_fma_tells_rounding_from_other_causes() {
         assert_eq!(text.contains(expected), is_x86_feature_detected!("fma"), "{text}");
         assert_ne!(text.contains("--sanitize"), text.contains("the cause is"), "{text}");
     }
+    // Another line changes by chance.
+    let script = "echo count 1; case $GLIBC_TUNABLES in *-FMA*) echo 1 s;; *) echo 0 s; esac";
+    let text = Project::printing("", "count 2\n0 s\n", script).expect(NATIVE, 1, &["--sanitize"]);
+    assert!(!text.contains("the cause is"), "{text}");
 }
 
 #[test]
@@ -271,6 +287,9 @@ fn long_log_is_shortened() {
     let text =
         project.expect("check job.toml", 0, &[" 10\n", "… 470 more lines", " 481\n", " 500\n"]);
     assert!(!text.contains(" 250\n"), "{text}");
+    let failing = Project::writing("", &[("2", &log)], "(call $exit (i32.const 3))", "");
+    let text = failing.expect("check job.toml", 1, &["code 3; standard error: …\n", "496\n"]);
+    assert!(!text.contains("400\n"), "{text}");
 }
 
 #[test]

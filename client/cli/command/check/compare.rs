@@ -2,6 +2,7 @@
 //! takes linear time.
 
 mod align;
+mod floats;
 #[cfg(test)]
 mod tests;
 mod tokens;
@@ -11,6 +12,7 @@ use std::collections::{BTreeSet, VecDeque};
 use memchr::memmem::Finder;
 use serde::Serialize;
 
+use self::floats::FloatDifference;
 use self::tokens::{Number, Token};
 
 /// An excerpt shows this many bytes before a difference, and this many in total.
@@ -38,6 +40,8 @@ pub(super) enum Agreement {
     Identical,
     /// Identical apart from ignored or masked lines.
     IgnoredLines,
+    /// The same, once a format such as HDF5 is decoded.
+    SameContent,
     WithinTolerance,
     Different,
 }
@@ -56,9 +60,10 @@ pub(super) struct Comparison {
     pub(super) relative_difference_max: f64,
     /// The two floats that differ most, if they are beyond the tolerance.
     pub(super) largest_difference: Option<LargestDifference>,
-    /// Whether no tolerance would help: words, integers or whole lines differ.
-    #[serde(skip)]
-    pub(super) has_other_difference: bool,
+    /// The first difference that no tolerance covers: in words, integers, NaNs or whole lines.
+    pub(super) other_difference: Option<Difference>,
+    /// How binary outputs differ, if they appear to hold floats. No tolerance applies to them.
+    pub(super) floats: Option<FloatDifference>,
     /// Lines that were not compared, because they vary between native runs.
     pub(super) lines_varying: u64,
     /// The numbers of the native output's lines that differ.
@@ -78,8 +83,23 @@ impl Comparison {
     /// The largest relative difference of outputs that differ. It is 2, which no two floats exceed,
     /// if more than floats differs.
     pub(super) fn size(&self) -> f64 {
-        let largest = self.largest_difference.as_ref().filter(|_| !self.has_other_difference);
+        let largest = self.largest_difference.as_ref().filter(|_| self.other_difference.is_none());
         largest.map_or(2.0, |it| it.relative)
+    }
+
+    /// How many of the lines or bytes that differ here may also differ in `other`, and how many
+    /// differ here. Both compare with the same native output.
+    pub(super) fn overlap(&self, other: &Self) -> (usize, usize) {
+        use Difference::Binary;
+        match (&self.first_difference, &other.first_difference) {
+            (Some(Binary { bytes_different: a, .. }), Some(Binary { bytes_different: b, .. })) => {
+                (*a.min(b), *a)
+            }
+            _ => {
+                let common = self.native_lines.intersection(&other.native_lines).count();
+                (common, self.native_lines.len())
+            }
+        }
     }
 
     /// Records lines that differ. The two sides correspond line by line if they are equally long.
@@ -89,10 +109,11 @@ impl Comparison {
         tolerance: f64,
         varying: &BTreeSet<u64>,
     ) {
-        self.native_lines.extend(b.iter().map(|line| line.number));
+        self.native_lines.extend(b.iter().map(|it| it.number).filter(|it| !varying.contains(it)));
         if a.len() != b.len() {
             self.lines_different += a.len().max(b.len()) as u64;
-            self.has_other_difference = true;
+            let [sandbox, native] = [a, b].map(|lines| lines.first().map(|it| it.excerpt(0)));
+            self.other_difference.get_or_insert(Difference::Text { sandbox, native });
             return;
         }
         for (a, b) in a.iter().zip(b) {
@@ -103,24 +124,26 @@ impl Comparison {
             self.lines_different += 1;
             let measure = |p: &Number, q: &Number, offsets: [usize; 2]| {
                 if p.difference_within(q, tolerance).is_none() {
-                    self.add_numbers(p.difference_within(q, f64::INFINITY), [*a, *b], offsets);
+                    self.add_tokens(p.difference_within(q, f64::INFINITY), [*a, *b], offsets);
                 }
                 true
             };
-            let has_other_text = match_tokens(a.bytes, b.bytes, measure).is_err();
-            self.has_other_difference |= has_other_text;
+            if let Err(offsets) = match_tokens(a.bytes, b.bytes, measure) {
+                self.add_tokens(None, [*a, *b], offsets);
+            }
         }
     }
 
-    fn add_numbers(&mut self, relative: Option<f64>, [a, b]: [Line<'_>; 2], at: [usize; 2]) {
+    /// Records two tokens that differ, with their `relative` difference if they are floats.
+    fn add_tokens(&mut self, relative: Option<f64>, [a, b]: [Line<'_>; 2], at: [usize; 2]) {
+        let place =
+            || Difference::Text { sandbox: Some(a.excerpt(at[0])), native: Some(b.excerpt(at[1])) };
         let Some(relative) = relative else {
-            self.has_other_difference = true;
+            self.other_difference.get_or_insert_with(place);
             return;
         };
         if self.largest_difference.as_ref().is_none_or(|it| relative > it.relative) {
-            let (sandbox, native) = (Some(a.excerpt(at[0])), Some(b.excerpt(at[1])));
-            let place = Difference::Text { sandbox, native };
-            self.largest_difference = Some(LargestDifference { relative, place });
+            self.largest_difference = Some(LargestDifference { relative, place: place() });
         }
     }
 }
@@ -175,6 +198,7 @@ pub(super) fn compare_except(
         let bytes_different = sandbox.len().max(native.len()) - equal;
         result.agreement = Agreement::Different;
         result.first_difference = Some(Difference::Binary { byte_offset, bytes_different });
+        result.floats = floats::difference(sandbox, native, byte_offset);
         return result;
     }
     let (mut sandbox, mut native) = (lines(sandbox, rules), lines(native, rules));

@@ -4,6 +4,7 @@ use manyhands::job_file::JobFile;
 use manyhands::local_run::RepeatedRun;
 use manyhands_console::failure::Failure;
 use manyhands_console::listing::hex;
+use manyhands_core::internal::inspect::split_error;
 use manyhands_passes::argument_order;
 use manyhands_passes::long_double::long_double_call;
 use manyhands_passes::unsupported::unsupported_calls;
@@ -137,7 +138,7 @@ pub(super) fn verdict(row: &CheckRow) -> Result<(), Failure> {
     if let Some(message) = &row.message {
         let files = hints::files_hint(&row.log, &row.left);
         let hints = [row.trap_hint, collision_hint, files.as_deref()];
-        return Err(hints::failure(message.clone(), hints));
+        return Err(hints::failure(with_short_log(message), hints));
     }
     row.findings.verdict()?;
     if !row.not_written.is_empty() {
@@ -162,6 +163,16 @@ pub(super) fn verdict(row: &CheckRow) -> Result<(), Failure> {
     row.native
         .as_ref()
         .map_or(Ok(()), |it| it.verdict(cause_hint, has_unordered_call, collision_hint))
+}
+
+/// A failure's message with only the last lines of the log that it quotes. The log is shown above.
+fn with_short_log(message: &str) -> String {
+    const LINES_MAX: usize = 5;
+    let (cause, log) = split_error(message);
+    match log.rmatch_indices('\n').nth(LINES_MAX - 1) {
+        Some((start, _)) => format!("{cause}; standard error: …{}", &log[start..]),
+        None => message.to_owned(),
+    }
 }
 
 pub(super) fn row(

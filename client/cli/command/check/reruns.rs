@@ -1,16 +1,22 @@
 //! Tells from further native runs which differences are noise, and which are rounding.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::time::UNIX_EPOCH;
 
+use bytes::Bytes;
 use manyhands_core::job::manifest::Manifest;
 
 use super::compare::{Agreement, Comparison, Rules, compare_except};
 use super::native::NativeRun;
-use super::sample::{SampleRow, WithoutFma, compare_outputs};
+use super::sample::{FileRow, SampleRow, WithoutFma, compare_outputs};
 use super::scratch::{Outputs, output_name};
 
 /// Rounding explains a difference if it can cause one that is at most this many times smaller.
 const ROUNDING_FACTOR: f64 = 100.0;
+
+/// It must also change one in this many of the places that differ.
+const PLACES_FACTOR: usize = 10;
 
 /// A unit's first runs, and what a second native run has shown.
 pub(super) struct Reruns<'a> {
@@ -48,9 +54,25 @@ impl<'a> Reruns<'a> {
             file.native_is_repeatable = Some(!noise.contains_key(&file.name));
             file.has_repeatable_difference = comparison.is_some();
             if let Some(comparison) = comparison {
+                file.differs_in_stamps = self.differs_in_stamps(&file.name, &comparison);
                 file.comparison = comparison;
             }
         }
+    }
+
+    /// Whether no float differs, and each line that does has this year or this machine's name.
+    fn differs_in_stamps(&self, name: &str, comparison: &Comparison) -> bool {
+        let (stamps, numbers) = (stamps(), &comparison.native_lines);
+        let native = text(self.native, name).unwrap_or_default();
+        let lines = native.split(|byte| *byte == b'\n').zip(1..);
+        let mut lines = lines.filter(|(_, number)| numbers.contains(number));
+        comparison.largest_difference.is_none()
+            && numbers.len() as u64 == comparison.lines_different
+            && !numbers.is_empty()
+            && lines.all(|(line, _)| {
+                let words = line.split(|it| !it.is_ascii_alphanumeric());
+                words.into_iter().any(|word| stamps.iter().any(|it| it.as_bytes() == word))
+            })
     }
 
     /// What a native run without FMA says about the sample's repeatable differences.
@@ -62,11 +84,16 @@ impl<'a> Reruns<'a> {
             return Some(WithoutFma::EqualsSandbox);
         }
         let changes = self.differences(&run.outputs, self.native);
-        let is_explained = |name: &String, size: f64| {
-            changes.get(name).is_some_and(|it| it.size() * ROUNDING_FACTOR >= size)
+        let is_explained = |FileRow { name, comparison, .. }: &FileRow| {
+            changes.get(name).is_some_and(|change| {
+                let (common, places) = comparison.overlap(change);
+                common * PLACES_FACTOR >= places
+                    && change.size() * ROUNDING_FACTOR >= comparison.size()
+            })
         };
-        let mut files = row.outputs.iter().filter(|it| it.has_repeatable_difference);
-        Some(match files.all(|it| is_explained(&it.name, it.comparison.size())) {
+        let files = row.outputs.iter();
+        let mut files = files.filter(|it| it.has_repeatable_difference && !it.differs_in_stamps);
+        Some(match files.all(is_explained) {
             true => WithoutFma::DiffersAsMuch,
             false if changes.is_empty() => WithoutFma::Unchanged,
             false => WithoutFma::DiffersLess,
@@ -75,9 +102,6 @@ impl<'a> Reruns<'a> {
 
     /// The outputs that differ apart from their noise. `native` has the lines that it refers to.
     fn differences(&self, other: &Outputs, native: &Outputs) -> BTreeMap<String, Comparison> {
-        let text = |outputs: &Outputs, name: &str| {
-            outputs.iter().find(|it| output_name(it.0) == name).map(|it| it.1.clone())
-        };
         let files = compare_outputs(other, native, self.job, self.rules).into_iter();
         let files = files.filter_map(|file| match self.noise.as_ref()?.get(&file.name) {
             None => Some((file.name, file.comparison)),
@@ -89,4 +113,19 @@ impl<'a> Reruns<'a> {
         });
         files.filter(|(_, it)| it.agreement == Agreement::Different).collect()
     }
+}
+
+fn text(outputs: &Outputs, name: &str) -> Option<Bytes> {
+    outputs.iter().find(|it| output_name(it.0) == name).map(|it| it.1.clone())
+}
+
+/// The first word of this machine's name, and the year, give or take two days.
+fn stamps() -> Vec<String> {
+    const DAY_S: u64 = 86_400;
+    const YEAR_S: u64 = 31_556_952;
+    let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+    let years = [now.saturating_sub(2 * DAY_S), now + 2 * DAY_S].map(|it| 1970 + it / YEAR_S);
+    let host = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
+    let host = host.split(|it: char| !it.is_ascii_alphanumeric()).find(|it| !it.is_empty());
+    years.iter().map(u64::to_string).chain(host.map(str::to_owned)).collect()
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use manyhands_console::failure::Failure;
+use manyhands_console::terminal::plain;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_worker::guest;
 use manyhands_worker::sandbox::{AppErrorKind, Content, Outcome, RunReport};
@@ -19,17 +20,23 @@ const MEASURABLE: Duration = Duration::from_millis(50);
 
 const UNREPEATABLE_HINT: &str = "the native program's output varies between runs: it may print \
     times or dates, seed from the clock, or have racing threads. Exclude such text with `--ignore \
-    TEXT`, `--mask TEXT` or `--skip NAME`, or give the program a fixed seed and one thread";
+    TEXT`, `--mask TEXT` or `--skip NAME`, or give the program a fixed seed and one thread. Then \
+    check again, since such lines can hide other differences";
+const STAMP_HINT: &str = "lines differ that have a date or this machine's name, which the sandbox \
+    does not have. Exclude them with `--ignore TEXT` or `--mask TEXT`";
 const SANITIZE_HINT: &str = "build with `manyhands cc --sanitize` to find bad pointers and, with \
     -m32, overflows of `long`. Math functions may differ in the last bit, which a random search or \
-    a chaotic system amplifies. If the differences are harmless, allow them with \
-    `--ignore`, `--mask`, `--skip` or `--tolerance`";
+    a chaotic system amplifies, and `-ffast-math` rounds differently with each compiler. If the \
+    differences are harmless, allow them with `--ignore`, `--mask`, `--skip` or `--tolerance`";
 const ROUNDING_HINT: &str = "the cause is rounding: on a processor without FMA, the native program \
     gives the sandbox's results. The program amplifies the last bit of math functions, as it does \
     between two processors, so neither result is more correct";
 const LIKELY_ROUNDING_HINT: &str = "the cause is probably rounding: without FMA, the native \
     results change about as much. The program amplifies the last bit of math functions, as it \
     would between two processors";
+const COMPILED_FMA_HINT: &str = "the cause may be rounding: the native build uses FMA \
+    instructions, as with `-march=native`, and the sandbox does not. To find out, compare with a \
+    native build that has only `-O2 -ffp-contract=off`";
 const ORDER_HINT: &str = "the order in which arguments are evaluated may cause the difference: in \
     the calls listed above, compute the arguments in separate statements, last one first";
 const SCRATCH_HINT: &str = "the native program runs in a scratch folder: `/in` and `/out` work in \
@@ -74,6 +81,8 @@ pub(super) enum WithoutFma {
     DiffersAsMuch,
     DiffersLess,
     Unchanged,
+    /// No run can be without it, because the program's own code has it.
+    CompiledIn,
 }
 
 /// The outcome of the sandbox run or the native run.
@@ -99,6 +108,12 @@ pub(super) struct FileRow {
     /// Whether it differs in a place on which the native runs agree. Then `comparison` leaves out
     /// the other places.
     pub(super) has_repeatable_difference: bool,
+    /// Whether those places are all lines with a date or this machine's name.
+    pub(super) differs_in_stamps: bool,
+    /// The tool whose output was compared, in place of the file's bytes.
+    pub(super) decoded_with: Option<&'static str>,
+    /// The tool for the file's format, if it is missing or has failed.
+    pub(super) needs_decoder: Option<&'static str>,
     #[serde(flatten)]
     pub(super) comparison: Comparison,
 }
@@ -159,6 +174,9 @@ pub(super) fn compare_outputs(
             native_bytes: b.map(|bytes| bytes.len() as u64),
             native_is_repeatable: None,
             has_repeatable_difference: false,
+            differs_in_stamps: false,
+            decoded_with: None,
+            needs_decoder: None,
             comparison: match a.zip(b) {
                 Some((a, b)) => compare(a, b, rules),
                 None => Comparison { agreement: Agreement::Different, ..Comparison::default() },
@@ -174,12 +192,12 @@ fn worst(files: &[FileRow]) -> Agreement {
 }
 
 impl SampleRow {
+    /// `files` compares the outputs of the two runs.
     pub(super) fn new(
         unit: u32,
-        job: &Manifest,
         run: &RunReport,
         native_run: &NativeRun,
-        rules: &Rules,
+        files: Vec<FileRow>,
     ) -> Self {
         let sandbox = RunRow::from_sandbox(run);
         let native = RunRow {
@@ -189,7 +207,6 @@ impl SampleRow {
             trap_hint: None,
         };
         let (agreement, outputs) = if sandbox.failure.is_none() && native.failure.is_none() {
-            let files = compare_outputs(&job_outputs(run, job), &native_run.outputs, job, rules);
             (worst(&files), files)
         } else if sandbox.failure == native.failure {
             (Agreement::Identical, Vec::new())
@@ -209,9 +226,9 @@ impl SampleRow {
         }
     }
 
-    /// Whether an output differs in a place on which two native runs agree.
+    /// Whether an output differs in a place on which two native runs agree, other than a stamp.
     pub(super) fn has_repeatable_difference(&self) -> bool {
-        self.outputs.iter().any(|file| file.has_repeatable_difference)
+        self.outputs.iter().any(|file| file.has_repeatable_difference && !file.differs_in_stamps)
     }
 
     /// Whether there was nothing to compare.
@@ -286,6 +303,7 @@ impl NativeRow {
         }
         let different = || self.samples.iter().filter(|it| it.agreement == Agreement::Different);
         let is_unrepeatable = different().any(|it| it.native_is_repeatable == Some(false));
+        let has_stamps = different().flat_map(|it| &it.outputs).any(|it| it.differs_in_stamps);
         let repeatable = || different().filter(|it| it.has_repeatable_difference());
         let all_are = |kinds: &[WithoutFma]| {
             let is_such = |it: &SampleRow| it.without_fma.is_some_and(|it| kinds.contains(&it));
@@ -294,14 +312,20 @@ impl NativeRow {
         // Otherwise, another cause may hide behind the rounding.
         let is_proven = all_are(&[WithoutFma::EqualsSandbox]);
         let is_rounding = all_are(&[WithoutFma::EqualsSandbox, WithoutFma::DiffersAsMuch]);
+        let has_own_fma = repeatable().any(|it| it.without_fma == Some(WithoutFma::CompiledIn));
         let is_open = repeatable().next().is_some() && !is_proven;
         let tolerance = self.tolerance_hint();
+        let decoder = self.decoder_hint();
         let hints = [
+            decoder.as_deref(),
             is_rounding.then_some(if is_proven { ROUNDING_HINT } else { LIKELY_ROUNDING_HINT }),
+            has_own_fma.then_some(COMPILED_FMA_HINT),
             is_unrepeatable.then_some(UNREPEATABLE_HINT),
+            has_stamps.then_some(STAMP_HINT),
             cause_hint.filter(|_| !is_proven),
             (is_open && has_unordered_call).then_some(ORDER_HINT),
-            (is_open && !is_rounding && cause_hint.is_none()).then_some(SANITIZE_HINT),
+            (is_open && !is_rounding && !has_own_fma && cause_hint.is_none())
+                .then_some(SANITIZE_HINT),
             tolerance.as_deref(),
         ];
         let units: Vec<String> = different().map(|sample| sample.unit.to_string()).collect();
@@ -310,10 +334,21 @@ impl NativeRow {
         Err(hints::failure(message, hints))
     }
 
+    /// Names the tool with which the content of an output could be compared.
+    fn decoder_hint(&self) -> Option<String> {
+        let mut files = self.samples.iter().flat_map(|it| &it.outputs);
+        let (name, tool) = files.find_map(|it| Some((plain(&it.name), it.needs_decoder?)))?;
+        Some(format!(
+            "the bytes of `{name}` also depend on the time and on libraries' versions. To compare \
+             its content, install `{tool}`, or use a smaller output that it can read"
+        ))
+    }
+
     /// Names the tolerance that would accept the repeatable differences, if all are in floats.
     fn tolerance_hint(&self) -> Option<String> {
         let files = self.samples.iter().flat_map(|it| &it.outputs);
-        let sizes = files.filter(|it| it.has_repeatable_difference).map(|it| it.comparison.size());
+        let files = files.filter(|it| it.has_repeatable_difference && !it.differs_in_stamps);
+        let sizes = files.map(|it| it.comparison.size());
         let tolerance = passing_tolerance(sizes.reduce(f64::max)?)?;
         Some(format!("`--tolerance {tolerance:e}` would accept the differences in numbers"))
     }

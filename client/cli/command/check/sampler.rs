@@ -9,23 +9,15 @@ use manyhands_core::job::manifest::Manifest;
 use manyhands_worker::sandbox::{RunReport, Unit};
 
 use super::compare::{Agreement, Rules};
+use super::decode::Decoders;
+use super::fma;
 use super::native::{NativeProgram, NativeRun};
 use super::reruns::Reruns;
-use super::sample::{self, SampleRow};
+use super::sample::{self, SampleRow, WithoutFma, compare_outputs};
 use super::save::save_outputs;
 
 /// Minimum time between the starts of two native runs, so that `time(NULL)` differs.
 const RERUN_GAP: Duration = Duration::from_millis(1_100);
-
-/// These make glibc and OpenBLAS select their code for a processor without fused multiply-add.
-/// glibc's names had a suffix before 2.33.
-const WITHOUT_FMA: [(&str, &str); 2] = [
-    (
-        "GLIBC_TUNABLES",
-        "glibc.cpu.hwcaps=-FMA,-FMA4,-AVX2,-AVX512F,-FMA_Usable,-FMA4_Usable,-AVX2_Usable",
-    ),
-    ("OPENBLAS_CORETYPE", "Nehalem"),
-];
 
 /// The native build, and its comparisons so far.
 pub(super) struct Sampler<'a> {
@@ -49,26 +41,34 @@ impl Sampler<'_> {
             self.terminal.note(&format!("running unit {index} natively"));
         }
         let started = Instant::now();
-        let native = self.run(unit, &[]).await?;
+        let mut native = self.run(unit, &[]).await?;
+        let mut outputs = sample::job_outputs(run, self.job);
         if let Some(folder) = &self.save_folder {
             let folder = folder.join(format!("unit-{index}"));
-            let outputs = sample::job_outputs(run, self.job);
             save_outputs(&folder.join("sandbox"), &outputs, &run.log, self.terminal)?;
             save_outputs(&folder.join("native"), &native.outputs, &native.log, self.terminal)?;
         }
-        let mut row = SampleRow::new(index, self.job, run, &native, &self.rules);
+        let mut files = compare_outputs(&outputs, &native.outputs, self.job, &self.rules);
+        let decoders = Decoders::new(&files, &mut outputs, &mut native.outputs).await;
+        if !decoders.is_empty() {
+            let decoded = compare_outputs(&outputs, &native.outputs, self.job, &self.rules);
+            decoders.update(&mut files, decoded);
+        }
+        let mut row = SampleRow::new(index, run, &native, files);
         if row.agreement == Agreement::Different && row.both_succeeded() {
             tokio::time::sleep_until((started + RERUN_GAP).into()).await;
-            let second = self.run(unit, &[]).await?;
-            let reruns = Reruns::new(
-                sample::job_outputs(run, self.job),
-                &native,
-                &second,
-                (self.job, &self.rules),
-            );
+            let mut second = self.run(unit, &[]).await?;
+            decoders.apply(&mut second.outputs).await;
+            let reruns = Reruns::new(outputs, &native, &second, (self.job, &self.rules));
             reruns.separate_noise(&mut row);
-            if row.has_repeatable_difference() && has_fma() {
-                row.without_fma = reruns.judge(&row, &self.run(unit, &WITHOUT_FMA).await?);
+            if row.has_repeatable_difference() && fma::can_be_disabled() {
+                let mut third = self.run(unit, &fma::DISABLING_VARIABLES).await?;
+                decoders.apply(&mut third.outputs).await;
+                row.without_fma = reruns.judge(&row, &third);
+            }
+            let is_open = row.without_fma != Some(WithoutFma::EqualsSandbox);
+            if row.has_repeatable_difference() && is_open && self.has_own_fma().await {
+                row.without_fma = Some(WithoutFma::CompiledIn);
             }
         }
         let agreement = row.agreement;
@@ -76,15 +76,12 @@ impl Sampler<'_> {
         Ok(agreement)
     }
 
+    async fn has_own_fma(&self) -> bool {
+        self.samples.iter().any(|it| it.without_fma == Some(WithoutFma::CompiledIn))
+            || fma::is_compiled_in(&self.program.path).await
+    }
+
     async fn run(&self, unit: &Unit, variables: &[(&str, &str)]) -> Result<NativeRun, Failure> {
         self.program.run(unit, self.job, self.uses_boinc, variables).await
     }
-}
-
-/// Whether [`WITHOUT_FMA`] has an effect on this machine.
-fn has_fma() -> bool {
-    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-    return is_x86_feature_detected!("fma");
-    #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
-    false
 }

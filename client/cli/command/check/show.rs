@@ -5,6 +5,7 @@ use manyhands_console::terminal::{Style, Terminal};
 use manyhands_core::base::size::Size;
 use manyhands_core::base::time::Span;
 use manyhands_core::credit;
+use manyhands_core::internal::inspect::printable;
 use manyhands_prepare::Kind;
 
 use super::format::{field, sanitise, thousands};
@@ -89,7 +90,7 @@ fn show_run(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
         field("output", &format!("{}, {size}, {}", output.name, &output.blake3[..16]))?;
     }
     for (number, line) in row.printed.iter().enumerate() {
-        field(if number == 0 { "printed" } else { "" }, &sanitise(line))?;
+        field(if number == 0 { "printed" } else { "" }, &sanitise(&printable(line)))?;
     }
     for (number, line) in shorten(&row.findings.strip_from(&row.log)).iter().enumerate() {
         field(if number == 0 { "log" } else { "" }, line)?;
@@ -103,7 +104,7 @@ fn show_run(terminal: Terminal, row: &CheckRow) -> Result<(), Failure> {
 /// The first and the last lines of a log.
 fn shorten(log: &str) -> Vec<String> {
     let line = |text: &str| {
-        let text = sanitise(text);
+        let text = sanitise(&printable(text));
         let cut = text.char_indices().nth(LOG_LINE_CHARS_MAX);
         cut.map_or_else(|| text.clone(), |(end, _)| format!("{}…", &text[..end]))
     };

@@ -15,6 +15,8 @@ const FILES_SHOWN_MAX: usize = 5;
 const LOG_LINES_MAX: usize = 5;
 const LOG_LINE_CHARS_MAX: usize = 200;
 
+const END: &str = "(end of file)";
+
 pub(super) fn show(terminal: Terminal, row: &NativeRow) -> Result<(), Failure> {
     field(terminal, "native", &plain(&row.program))?;
     if !row.rules.skip.is_empty() {
@@ -53,6 +55,7 @@ pub(super) fn describe(agreement: Agreement) -> &'static str {
     match agreement {
         Agreement::Identical => "identical",
         Agreement::IgnoredLines => "identical apart from ignored text",
+        Agreement::SameContent => "equal in content",
         Agreement::WithinTolerance => "equal within the tolerance",
         Agreement::Different => "different",
     }
@@ -76,7 +79,7 @@ fn outputs(sample: &SampleRow) -> Vec<String> {
     if sample.is_empty() {
         return vec!["neither run wrote anything to compare".to_owned()];
     }
-    if sample.agreement < Agreement::WithinTolerance {
+    if sample.agreement < Agreement::SameContent {
         return Vec::new();
     }
     let files = sample.outputs.iter().filter(|it| it.comparison.agreement == sample.agreement);
@@ -99,6 +102,7 @@ fn outputs(sample: &SampleRow) -> Vec<String> {
             WithoutFma::DiffersAsMuch => "differs from the first about as much",
             WithoutFma::DiffersLess => "differs from the first too, but less",
             WithoutFma::Unchanged => "agrees with the first",
+            WithoutFma::CompiledIn => "is not possible: the program has it compiled in",
         };
         format!("a native run without FMA {text}")
     }));
@@ -118,13 +122,15 @@ fn second_run(file: &FileRow) -> Option<String> {
 }
 
 fn file(file: &FileRow) -> Vec<String> {
-    let name = plain(&file.name);
+    let tool = file.decoded_with.map(|tool| format!(", decoded by {tool}")).unwrap_or_default();
+    let name = format!("{}{tool}", plain(&file.name));
     let (Some(sandbox_bytes), Some(native_bytes)) = (file.sandbox_bytes, file.native_bytes) else {
         let side = if file.native_bytes.is_some() { "the native program" } else { "the sandbox" };
         return vec![format!("{name}: only {side} wrote it")];
     };
     let Comparison { lines_different, lines_within_tolerance, .. } = file.comparison;
     match &file.comparison.first_difference {
+        None if lines_within_tolerance == 0 => vec![format!("{name}: no difference")],
         None if file.comparison.relative_difference_max == 0.0 => vec![format!(
             "{name}: {} in how numbers are printed",
             differ(lines_within_tolerance, "line")
@@ -134,32 +140,64 @@ fn file(file: &FileRow) -> Vec<String> {
             differ(lines_within_tolerance, "line"),
             file.comparison.relative_difference_max
         )],
-        Some(Difference::Binary { byte_offset, bytes_different }) => vec![format!(
-            "{name}: {}, first at byte offset {byte_offset} (file size: sandbox {}, native {})",
-            differ(*bytes_different as u64, "byte"),
-            Size(sandbox_bytes),
-            Size(native_bytes)
-        )],
+        Some(Difference::Binary { byte_offset, bytes_different }) => {
+            let bytes = format!(
+                "{name}: {}, first at byte offset {byte_offset} (file size: sandbox {}, native {})",
+                differ(*bytes_different as u64, "byte"),
+                Size(sandbox_bytes),
+                Size(native_bytes)
+            );
+            let floats = file.comparison.floats.iter().map(|it| {
+                let (size, values) = (it.float_bytes, differ(it.count, "value"));
+                let largest = it.relative_max;
+                format!(
+                    "  as {size}-byte floats, {values}, largest relative difference {largest:.1e}"
+                )
+            });
+            [bytes].into_iter().chain(floats).collect()
+        }
         Some(first) => {
             let heading = format!("{name}: {}, first", differ(lines_different, "line"));
             let next = file.comparison.next_difference.iter();
-            let next = next
-                .flat_map(|next| excerpts("  after extra or missing lines, next difference", next));
+            let next = next.flat_map(|next| {
+                excerpts("  after extra or missing lines, next difference", next, END)
+            });
             let largest = file.comparison.largest_difference.iter().flat_map(|it| {
                 let heading = format!("  largest relative difference {:.1e}", it.relative);
-                if it.place == *first { vec![heading] } else { excerpts(&heading, &it.place) }
+                if it.place == *first { vec![heading] } else { excerpts(&heading, &it.place, END) }
             });
-            excerpts(&heading, first).into_iter().chain(next).chain(largest).collect()
+            // It would go unnoticed behind a small difference in floats.
+            let other = file.comparison.other_difference.iter().filter(|it| is_later(it, first));
+            let other = other.flat_map(|it| {
+                excerpts("  first difference that is no rounding", it, "(no such line)")
+            });
+            excerpts(&heading, first, END)
+                .into_iter()
+                .chain(next)
+                .chain(largest)
+                .chain(other)
+                .collect()
         }
     }
 }
 
-/// Shows both sides of a difference in text.
-fn excerpts(heading: &str, difference: &Difference) -> Vec<String> {
+/// Whether both sides of a `difference` in text are in another place than the `first` one.
+fn is_later(difference: &Difference, first: &Difference) -> bool {
+    let places = |difference: &Difference| match difference {
+        Difference::Text { sandbox, native } => {
+            [sandbox, native].map(|side| side.as_ref().map(|it| (it.line, it.column)))
+        }
+        Difference::Binary { .. } => [None; 2],
+    };
+    places(difference).into_iter().zip(places(first)).all(|(it, first)| it.is_none() || it > first)
+}
+
+/// Shows both sides of a difference in text, or `absent` for one that has no line there.
+fn excerpts(heading: &str, difference: &Difference, absent: &str) -> Vec<String> {
     let Difference::Text { sandbox, native } = difference else { return Vec::new() };
     let Some(at) = sandbox.as_ref().or(native.as_ref()) else { return Vec::new() };
     let text = |side: &Option<Excerpt>| {
-        side.as_ref().map_or_else(|| "(end of file)".to_owned(), |it| it.text.clone())
+        side.as_ref().map_or_else(|| absent.to_owned(), |it| it.text.clone())
     };
     vec![
         format!("{heading} at line {}, column {}", at.line, at.column),

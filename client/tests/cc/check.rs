@@ -1,0 +1,84 @@
+//! `manyhands check` on compiled programs: missing files, and outputs in binary formats.
+
+use manyhands_test_support::trial::needs_programs;
+
+use crate::Folder;
+
+pub(crate) fn missing_file_is_named_with_the_input_that_adds_it() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write("helium.dat", "0.245\n");
+    let source = r#"#include <stdio.h>
+        int main(void) { FILE *table = fopen(TABLE, "r"); return !table || getc(table) != '0'; }"#;
+    folder.write("a.c", source);
+    folder.write("job.toml", "name = 'a'\nmodule = 'a.out'\n");
+    let build = r#"$M cc -DTABLE="\"$PWD/helium.dat\"" a.c; $M check job.toml >log || cat log"#;
+    folder.expect(build, 0, "helium.dat`, which the native program can open here");
+    let add = r#"echo "input = [$(grep -o '{ file = [^}]*}' log)]" >>job.toml; $M check job.toml"#;
+    folder.expect(add, 0, "✓ two runs gave identical results");
+    Ok(())
+}
+
+pub(crate) fn missing_folder_is_named_with_the_input_that_adds_it() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write("a.c", "#include <dirent.h>\nint main(void) { return !opendir(\"tables\"); }");
+    folder.write("job.toml", "name = 'a'\nmodule = 'a.out'\n");
+    let build = "mkdir tables; touch tables/a; $M cc a.c; $M check job.toml >log || cat log";
+    folder.expect(build, 0, "the sandbox lacks the folder `tables`");
+    let add = r#"echo "input = [$(grep -o '{ files = [^}]*}' log)]" >>job.toml; $M check job.toml"#;
+    folder.expect(add, 0, "✓ two runs gave identical results");
+    Ok(())
+}
+
+pub(crate) fn binary_formats_are_compared_by_their_content() -> Result<(), String> {
+    let folder = Folder::new()?;
+    needs_programs("gzip h5dump h5import ncdump ncgen")?;
+    folder.write("a.c", "#include <stdlib.h>\nint main(void) { return system(\"cp ours o\"); }");
+    let inputs = "input = [{ file = 'ours' }, { file = 'theirs' }]";
+    folder.write("job.toml", &format!("name = 'a'\nmodule = 'a.out'\noutputs = ['o']\n{inputs}"));
+    folder.write("native", "#!/bin/sh\nexec /bin/cp theirs o");
+    folder.expect("$M cc a.c; chmod +x native", 0, "");
+    let cdl = "netcdf x { dimensions: n = 2; variables: double v(n); data: v = 1, $1; }";
+    let hdf5 = "echo 1 $1 >t; h5import t -d 2 -p v -t TEXTFP -s 64 -o $2";
+    // Each writes the numbers 1 and `$1` to the file `$2`, and pads the native file.
+    for (tool, write) in [
+        ("gzip", "echo 1 $1 | gzip >$2; echo -n | gzip >>theirs".to_owned()),
+        ("h5dump", format!("{hdf5}; echo >>theirs")),
+        ("ncdump", format!("echo \"{cdl}\" | ncgen -3 -o $2; echo >>theirs")),
+        ("ncdump", format!("echo \"{cdl}\" | ncgen -4 -o $2; echo >>theirs")),
+    ] {
+        let check = |value: &str, code: i32, part: &str| {
+            let files = format!("rm -f ours theirs; write {value} theirs; write 0.25 ours");
+            let script = format!("write() {{ {write}; }}; {files}");
+            folder.expect(&format!("{script}; $M check job.toml --native native"), code, part);
+        };
+        check("0.25", 0, &format!("o, decoded by {tool}: no difference"));
+        check("0.2500000001", 0, "equal within the tolerance");
+        check("0.26", 1, "`--tolerance 4e-2` would accept");
+    }
+    folder.expect("PATH=/absent $M check job.toml --native native", 1, "install `ncdump`");
+    Ok(())
+}
+
+pub(crate) fn fma_in_the_native_build_is_named() -> Result<(), String> {
+    let folder = Folder::new()?;
+    needs_programs("gcc objdump")?;
+    if !folder.run("gcc", "-march=native -dM -E -xc /dev/null").contains("__FP_FAST_FMA") {
+        return Err("this processor has no FMA".to_owned());
+    }
+    folder.write(
+        "a.c",
+        "#include <stdio.h>
+        int main(int count, char **arguments) {
+            double x = count / 7.0;
+            for (int step = 0; step < 300; step++) x = 1 - 1.9 * x * x, fwrite(&x, 8, 1, stdout);
+        }",
+    );
+    folder.write("job.toml", "name = 'a'\nmodule = 'a.out'\n");
+    let build = "$M cc -O2 -march=native a.c; gcc -O2 -march=native a.c -o fused
+        gcc -O2 -ffp-contract=off a.c -o plain; $M check job.toml --native plain";
+    folder.expect(build, 0, "the native results are identical");
+    for part in ["the native build uses FMA instructions", "as 8-byte floats"] {
+        folder.expect("$M check job.toml --native fused", 1, part);
+    }
+    Ok(())
+}
