@@ -8,6 +8,7 @@ pub use crate::setup::install_advice::{InstallAdvice, LLVM_VERSION};
 pub use crate::setup::sysroot;
 use crate::setup::tools::SearchPaths;
 pub use crate::source::gfortran::edits::edited_lines;
+pub use crate::source::gfortran::modules::correct as correct_modules;
 
 /// The folder in `cache` in which `manyhands cc --install compiler` installs LLVM.
 #[must_use]

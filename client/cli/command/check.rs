@@ -8,7 +8,6 @@ mod container;
 mod containers;
 mod decode;
 mod findings;
-mod fma;
 mod format;
 mod heap;
 mod hints;
@@ -18,6 +17,7 @@ mod native;
 mod replicates;
 mod report;
 mod reruns;
+mod rounding;
 mod sample;
 mod sampler;
 mod save;
@@ -97,6 +97,10 @@ pub(crate) struct Check {
     #[arg(long, value_name = "X", default_value = "1e-6", requires = "native")]
     #[arg(value_parser = tolerance)]
     tolerance: f64,
+    /// Absolute difference allowed between two printed floats, such as those near zero
+    #[arg(long, value_name = "X", default_value = "0", requires = "native")]
+    #[arg(value_parser = tolerance)]
+    absolute_tolerance: f64,
     /// Do not compare lines that contain this text; can be repeated
     #[arg(long, value_name = "TEXT", requires = "native", allow_hyphen_values = true)]
     #[arg(value_parser = parse_substring)]
@@ -312,6 +316,7 @@ impl Check {
     fn rules(&self) -> Rules {
         Rules {
             tolerance: self.tolerance,
+            absolute_tolerance: self.absolute_tolerance,
             ignore: self.ignore.clone(),
             mask: self.mask.clone(),
             skip: self.skip.clone(),

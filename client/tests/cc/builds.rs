@@ -378,3 +378,18 @@ pub(crate) fn zlib_is_found_once_installed() -> Result<(), String> {
     assert_eq!(folder.manyhands("cc-run a.out"), "42 e8b7be43");
     Ok(())
 }
+
+pub(crate) fn program_replaces_the_main_of_its_shared_library() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write("part.c", "int part(void) { return 20; }");
+    for parameters in ["void", "int count, char **arguments"] {
+        folder.write(
+            "main.c",
+            &format!("int part(void); int main({parameters}) {{ return part() + N; }}"),
+        );
+        let build =
+            "$M cc -shared -DN=1 main.c part.c -o libpart.so; $M cc -DN=2 main.c libpart.so";
+        folder.expect(&format!("{build}; $M cc-run a.out"), 22, "");
+    }
+    Ok(())
+}

@@ -29,6 +29,19 @@ pub(crate) fn missing_folder_is_named_with_the_input_that_adds_it() -> Result<()
     Ok(())
 }
 
+pub(crate) fn file_in_proc_can_be_an_input() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write(
+        "a.c",
+        "#include <stdio.h>\nint main(void) { return !fopen(\"/proc/cpuinfo\", \"r\"); }",
+    );
+    folder.write("job.toml", "name = 'a'\nmodule = 'a.out'\n");
+    let add = r#"touch cpuinfo; $M cc a.c; $M check job.toml 2>log ||
+        echo "input = [$(grep -o '{ file = [^}]*}' log)]" >>job.toml; $M check job.toml"#;
+    folder.expect(add, 0, "✓ two runs gave identical results");
+    Ok(())
+}
+
 pub(crate) fn binary_formats_are_compared_by_their_content() -> Result<(), String> {
     let folder = Folder::new()?;
     needs_programs("gzip h5dump h5import ncdump ncgen")?;
@@ -80,5 +93,27 @@ pub(crate) fn fma_in_the_native_build_is_named() -> Result<(), String> {
     for part in ["the native build uses FMA instructions", "as 8-byte floats"] {
         folder.expect("$M check job.toml --native fused", 1, part);
     }
+    Ok(())
+}
+
+pub(crate) fn last_bit_of_math_functions_is_named() -> Result<(), String> {
+    let folder = Folder::new()?;
+    needs_programs("cc gcc")?;
+    folder.write(
+        "a.c",
+        r#"#include <math.h>
+        #include <stdio.h>
+        static double f(double x) { return fmod(9 * cbrt(x + 1), 1); }
+        int main(int count, char **arguments) {
+            double x = count / 7.0;
+            for (int step = 0; step < 900; step++) printf("%g\n", x = START + f(x));
+        }"#,
+    );
+    folder.write("job.toml", "name = 'a'\nmodule = 'a.out'\n");
+    let check =
+        "gcc -ffp-contract=off -DSTART=0 a.c -o native -lm; $M check job.toml --native native";
+    folder.expect(&format!("$M cc -DSTART=0 a.c; {check}"), 1, "the cause is probably rounding");
+    // This difference is large from the start.
+    folder.expect(&format!("$M cc -DSTART=0.01 a.c; {check}"), 1, "--sanitize");
     Ok(())
 }

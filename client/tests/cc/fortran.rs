@@ -18,6 +18,7 @@ pub(crate) const TESTS: &[(&str, Test)] = trials!(
     fortran_with_c_equals_gfortran,
     fortran_openmp_equals_gfortran,
     fortran_commands_equal_gfortran,
+    module_may_name_a_variable_int,
     fortran_files_are_shared_with_a_native_build,
     fortran_locals_keep_values_that_old_code_needs,
     fortran_block_data_is_taken_from_an_archive_and_padded,
@@ -390,5 +391,26 @@ fn fortran_example_survives_a_restart() -> Result<(), String> {
     let outputs = grid.finish(job).into_iter().filter(|(name, _)| name.ends_with("stdout"));
     let printed = String::from_utf8(outputs.flat_map(|(_, bytes)| bytes).collect()).unwrap();
     assert_eq!(printed, fs::read_to_string(example.join("expected.txt")).unwrap());
+    Ok(())
+}
+
+fn module_may_name_a_variable_int() -> Result<(), String> {
+    let folder = Folder::new()?;
+    needs_programs("flang-22")?;
+    folder.write(
+        "modules.f90",
+        "module inner
+        contains
+          function filled(like, n, int)
+            integer :: like(:), n, int, filled(size(like) + n)
+            filled = int
+          end
+        end
+        module outer
+          use inner
+        end",
+    );
+    folder.write("main.f90", "use outer\nprint '(9i2)', filled([1, 2], 1, 7)\nend");
+    folder.expect("$M fc -c modules.f90; $M fc main.f90 modules.o; $M cc-run a.out", 0, " 7 7 7\n");
     Ok(())
 }

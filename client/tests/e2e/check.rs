@@ -234,6 +234,8 @@ fn varying_line_does_not_hide_a_real_difference() {
     let project = Project::printing("", "pid 0\ninflow 1.5\n", "echo pid $$; echo inflow 1.6");
     let parts = ["1 line differs, first at line 2", "first here, but not in 1 other line"];
     assert!(!project.expect(NATIVE, 1, &parts).contains("also differs"));
+    let project = Project::printing("", "took 0\ntook 0\n", "echo took $$; echo took 5");
+    project.expect(NATIVE, 1, &["also differs"]);
 }
 
 #[test]
@@ -242,7 +244,10 @@ fn date_is_told_from_a_wrong_result() {
         let script = format!("echo built in $(date +%Y); echo count {count}");
         let text =
             Project::printing("", "built in 1970\ncount 1\n", &script).expect(NATIVE, 1, &[]);
-        assert_eq!([text.contains("--sanitize"), !text.contains("have a date")], [is_wrong; 2]);
+        assert_eq!(
+            [text.contains("--sanitize"), !text.contains("describe the date")],
+            [is_wrong; 2]
+        );
     }
 }
 
@@ -255,6 +260,10 @@ fn largest_difference_is_shown_with_the_tolerance_that_passes() {
     project.expect(&format!("{NATIVE} --tolerance 3e-1"), 0, &["within the tolerance"]);
     let counts = Project::printing("", "1.0 5\n", "echo 1.1 6");
     assert!(!counts.expect(NATIVE, 1, &["largest relative"]).contains("would accept"));
+    let zero = Project::printing("", "0.2 -9e-18\n", "echo 0.2 2e-17");
+    zero.expect(NATIVE, 1, &["`--absolute-tolerance 3e-17` would accept"]);
+    zero.expect(&format!("{NATIVE} --absolute-tolerance 3e-17"), 0, &["within the tolerance"]);
+    zero.expect(&format!("{NATIVE} --absolute-tolerance 2e-17"), 1, &[]);
     let hidden = Project::printing("", "1.01\nE nan\n", "echo 1.02; echo E 12.5");
     hidden.expect(NATIVE, 1, &["difference that is no rounding at line 2, column 3", "E nan"]);
 }

@@ -252,6 +252,9 @@ fn remedy(message: &str) -> Option<String> {
     } else if message.strip_prefix("duplicate symbol: ").is_some_and(|it| ALLOCATOR.contains(&it)) {
         "a program with its own allocator must define all of `malloc`, `calloc`, `realloc` and \
          `free`, and each other allocation function that it uses"
+    } else if missing_header(message) == Some("curl/curl.h") {
+        "the sandbox has no network, and so no libcurl. Look for the program's option that leaves \
+         it out, such as `--disable-libcurl` or `-DNOCURL`"
     } else if message.starts_with("duplicate symbol") {
         "if old C code defines a global variable in several files, compile each file in a \
          separate command, with `-fcommon`. Shared libraries are linked statically, so if two of \

@@ -9,6 +9,7 @@ pub(crate) mod edits;
 pub mod includes;
 mod intrinsics;
 pub mod lines;
+pub(crate) mod modules;
 mod options;
 pub mod statements;
 

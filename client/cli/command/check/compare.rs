@@ -24,12 +24,22 @@ const EXCERPT_BYTES: usize = 72;
 pub(super) struct Rules {
     /// Largest relative difference between two numbers. With 0, no number may differ.
     pub(super) tolerance: f64,
+    /// Floats that are at most this far apart agree too.
+    pub(super) absolute_tolerance: f64,
     /// Lines that contain one of these texts are skipped.
     pub(super) ignore: Vec<String>,
     /// A line is compared only up to the first of these texts.
     pub(super) mask: Vec<String>,
     /// Outputs that are not compared, named as in the job file.
     pub(super) skip: Vec<String>,
+}
+
+impl Rules {
+    /// The relative difference of two numbers, if they agree.
+    fn accepted_difference(&self, p: &Number, q: &Number) -> Option<f64> {
+        let is_near = self.absolute_tolerance > 0.0 && p.distance(q) <= self.absolute_tolerance;
+        p.difference_within(q, if is_near { f64::INFINITY } else { self.tolerance })
+    }
 }
 
 /// How well two outputs agree, from best to worst.
@@ -60,6 +70,12 @@ pub(super) struct Comparison {
     pub(super) relative_difference_max: f64,
     /// The two floats that differ most, if they are beyond the tolerance.
     pub(super) largest_difference: Option<LargestDifference>,
+    /// The largest absolute difference of the floats that are beyond the tolerance.
+    #[serde(skip)]
+    pub(super) distance_max: f64,
+    /// The [`Self::size`] of the first line that differs.
+    #[serde(skip)]
+    pub(super) first_size: Option<f64>,
     /// The first difference that no tolerance covers: in words, integers, NaNs or whole lines.
     pub(super) other_difference: Option<Difference>,
     /// How binary outputs differ, if they appear to hold floats. No tolerance applies to them.
@@ -87,6 +103,12 @@ impl Comparison {
         largest.map_or(2.0, |it| it.relative)
     }
 
+    /// Like [`Self::size`], for the absolute difference.
+    pub(super) fn distance(&self) -> f64 {
+        let is_in_floats = self.largest_difference.is_some() && self.other_difference.is_none();
+        if is_in_floats { self.distance_max } else { f64::INFINITY }
+    }
+
     /// How many of the lines or bytes that differ here may also differ in `other`, and how many
     /// differ here. Both compare with the same native output.
     pub(super) fn overlap(&self, other: &Self) -> (usize, usize) {
@@ -103,17 +125,13 @@ impl Comparison {
     }
 
     /// Records lines that differ. The two sides correspond line by line if they are equally long.
-    fn add_changed(
-        &mut self,
-        [a, b]: &[Vec<Line<'_>>; 2],
-        tolerance: f64,
-        varying: &BTreeSet<u64>,
-    ) {
+    fn add_changed(&mut self, [a, b]: &[Vec<Line<'_>>; 2], rules: &Rules, varying: &BTreeSet<u64>) {
         self.native_lines.extend(b.iter().map(|it| it.number).filter(|it| !varying.contains(it)));
         if a.len() != b.len() {
             self.lines_different += a.len().max(b.len()) as u64;
             let [sandbox, native] = [a, b].map(|lines| lines.first().map(|it| it.excerpt(0)));
             self.other_difference.get_or_insert(Difference::Text { sandbox, native });
+            self.first_size = self.first_size.or_else(|| Some(self.size()));
             return;
         }
         for (a, b) in a.iter().zip(b) {
@@ -123,7 +141,8 @@ impl Comparison {
             }
             self.lines_different += 1;
             let measure = |p: &Number, q: &Number, offsets: [usize; 2]| {
-                if p.difference_within(q, tolerance).is_none() {
+                if rules.accepted_difference(p, q).is_none() {
+                    self.distance_max = self.distance_max.max(p.distance(q));
                     self.add_tokens(p.difference_within(q, f64::INFINITY), [*a, *b], offsets);
                 }
                 true
@@ -131,6 +150,7 @@ impl Comparison {
             if let Err(offsets) = match_tokens(a.bytes, b.bytes, measure) {
                 self.add_tokens(None, [*a, *b], offsets);
             }
+            self.first_size = self.first_size.or_else(|| Some(self.size()));
         }
     }
 
@@ -215,7 +235,7 @@ pub(super) fn compare_except(
                 Ok(None)
             }
             (Some(a), Some(b)) if a.bytes == b.bytes => Ok(None),
-            (Some(a), Some(b)) => compare_line(a.bytes, b.bytes, rules.tolerance).map(Some),
+            (Some(a), Some(b)) => compare_line(a.bytes, b.bytes, rules).map(Some),
             _ => Err([0, 0]),
         };
         let [consumed_left, consumed_right] = match outcome {
@@ -227,11 +247,11 @@ pub(super) fn compare_except(
             }
             Err([at_a, at_b]) => {
                 let gap = align::gap(&left, &right, |a, b| {
-                    a.bytes == b.bytes || compare_line(a.bytes, b.bytes, rules.tolerance).is_ok()
+                    a.bytes == b.bytes || compare_line(a.bytes, b.bytes, rules).is_ok()
                 });
                 let changed = [(&left, gap[0]), (&right, gap[1])]
                     .map(|(window, count)| Vec::from_iter(window.range(..count).copied()));
-                result.add_changed(&changed, rules.tolerance, varying);
+                result.add_changed(&changed, rules, varying);
                 let difference = || Difference::Text {
                     sandbox: a.map(|line| line.excerpt(at_a)),
                     native: b.map(|line| line.excerpt(at_b)),
@@ -323,12 +343,12 @@ fn escaped(bytes: &[u8]) -> String {
     text
 }
 
-/// Returns the largest relative difference of two lines that agree within `tolerance`, or else the
-/// offset of the first difference in each.
-fn compare_line(a: &[u8], b: &[u8], tolerance: f64) -> Result<f64, [usize; 2]> {
+/// Returns the largest relative difference of two lines that agree within the tolerance, or else
+/// the offset of the first difference in each.
+fn compare_line(a: &[u8], b: &[u8], rules: &Rules) -> Result<f64, [usize; 2]> {
     let mut largest = 0.0_f64;
     let is_within = |p: &Number, q: &Number, _| {
-        p.difference_within(q, tolerance).inspect(|it| largest = largest.max(*it)).is_some()
+        rules.accepted_difference(p, q).inspect(|it| largest = largest.max(*it)).is_some()
     };
     match_tokens(a, b, is_within).map(|()| largest)
 }

@@ -111,6 +111,7 @@ impl Findings {
     /// Points to a finding that could explain a difference from the native program.
     pub(super) fn cause_hint(&self) -> Option<&'static str> {
         let hints = [
+            (MEMORY, "the refused allocation in the warnings above may cause the difference"),
             (MISSING, "the missing files in the warnings above may cause the difference"),
             (STUB, "the unsupported calls in the warnings above may cause the difference"),
             (HEAP, "the warning about the heap may explain the difference"),
@@ -145,6 +146,12 @@ impl Findings {
             terminal.note(
                 "hint: `system` runs only file commands, such as mkdir, rm, cp, mv, touch and cat. \
                  For other programs, use a native job: `command` and `image` in the job file",
+            );
+        }
+        if self.findings.iter().any(|it| it.kind == STUB && it.text.starts_with("/proc/")) {
+            terminal.note(
+                "hint: if the program needs a file in /proc, save a copy and add it to `input`, as \
+                 in `{ file = \"cpuinfo\", path = \"proc/cpuinfo\" }`",
             );
         }
         if self.has(STUB) {

@@ -9,7 +9,7 @@ use manyhands_core::job::manifest::Manifest;
 
 use super::compare::{Agreement, Comparison, Rules, compare_except};
 use super::native::NativeRun;
-use super::sample::{FileRow, SampleRow, WithoutFma, compare_outputs};
+use super::sample::{FileRow, Rerun, SampleRow, compare_outputs};
 use super::scratch::{Outputs, output_name};
 
 /// Rounding explains a difference if it can cause one that is at most this many times smaller.
@@ -17,6 +17,8 @@ const ROUNDING_FACTOR: f64 = 100.0;
 
 /// It must also change one in this many of the places that differ.
 const PLACES_FACTOR: usize = 10;
+
+const MACHINE_WORDS: &str = "compiled compiler cores cpus gcc gfortran processors procs threads";
 
 /// A unit's first runs, and what a second native run has shown.
 pub(super) struct Reruns<'a> {
@@ -39,7 +41,11 @@ impl<'a> Reruns<'a> {
         let noise = second.failure.is_none().then(|| {
             let files = compare_outputs(&second.outputs, &first.outputs, job, rules).into_iter();
             let files = files.filter(|it| it.comparison.agreement == Agreement::Different);
-            files.map(|it| (it.name, it.comparison.native_lines)).collect()
+            let with_similar = |FileRow { name, comparison, .. }| {
+                let native = text(&first.outputs, &name).unwrap_or_default();
+                (name, with_similar_lines(&native, comparison.native_lines))
+            };
+            files.map(with_similar).collect()
         });
         Self { sandbox, native: &first.outputs, job, rules, noise }
     }
@@ -60,7 +66,7 @@ impl<'a> Reruns<'a> {
         }
     }
 
-    /// Whether no float differs, and each line that does has this year or this machine's name.
+    /// Whether no float differs, and each line that does has one of the [`stamps`].
     fn differs_in_stamps(&self, name: &str, comparison: &Comparison) -> bool {
         let (stamps, numbers) = (stamps(), &comparison.native_lines);
         let native = text(self.native, name).unwrap_or_default();
@@ -71,32 +77,38 @@ impl<'a> Reruns<'a> {
             && !numbers.is_empty()
             && lines.all(|(line, _)| {
                 let words = line.split(|it| !it.is_ascii_alphanumeric());
-                words.into_iter().any(|word| stamps.iter().any(|it| it.as_bytes() == word))
+                words
+                    .into_iter()
+                    .any(|word| stamps.iter().any(|it| word.eq_ignore_ascii_case(it.as_bytes())))
             })
     }
 
-    /// What a native run without FMA says about the sample's repeatable differences.
-    pub(super) fn judge(&self, row: &SampleRow, run: &NativeRun) -> Option<WithoutFma> {
+    /// What a native run that rounds differently says about the sample's repeatable differences.
+    pub(super) fn judge(&self, row: &SampleRow, run: &NativeRun) -> Option<Rerun> {
         if run.failure.is_some() {
             return None;
         }
         if self.differences(&self.sandbox, &run.outputs).is_empty() {
-            return Some(WithoutFma::EqualsSandbox);
+            return Some(Rerun::EqualsSandbox);
         }
         let changes = self.differences(&run.outputs, self.native);
         let is_explained = |FileRow { name, comparison, .. }: &FileRow| {
             changes.get(name).is_some_and(|change| {
                 let (common, places) = comparison.overlap(change);
-                common * PLACES_FACTOR >= places
+                // In a chaotic program, every cause ends in large differences. Not all start so.
+                let starts_alike = change.native_lines.first() <= comparison.native_lines.first()
+                    || change.first_size.map(|it| it * ROUNDING_FACTOR) >= comparison.first_size;
+                starts_alike
+                    && common * PLACES_FACTOR >= places
                     && change.size() * ROUNDING_FACTOR >= comparison.size()
             })
         };
         let files = row.outputs.iter();
         let mut files = files.filter(|it| it.has_repeatable_difference && !it.differs_in_stamps);
         Some(match files.all(is_explained) {
-            true => WithoutFma::DiffersAsMuch,
-            false if changes.is_empty() => WithoutFma::Unchanged,
-            false => WithoutFma::DiffersLess,
+            true => Rerun::DiffersAsMuch,
+            false if changes.is_empty() => Rerun::Unchanged,
+            false => Rerun::DiffersLess,
         })
     }
 
@@ -115,11 +127,27 @@ impl<'a> Reruns<'a> {
     }
 }
 
+/// Adds the lines of `text` that have the same words as a `varying` one. A time is sometimes equal
+/// in two runs.
+fn with_similar_lines(text: &[u8], mut varying: BTreeSet<u64>) -> BTreeSet<u64> {
+    let lines = text.split(|byte| *byte == b'\n').zip(1..).map(|(line, number)| {
+        // A single letter may be an exponent.
+        let words = line.split(|it| !it.is_ascii_alphabetic()).filter(|it| it.len() > 1);
+        (words.collect::<Vec<_>>(), number)
+    });
+    let lines = lines.filter(|(words, _)| !words.is_empty());
+    let kinds = lines.clone().filter(|(_, number)| varying.contains(number));
+    let kinds: BTreeSet<_> = kinds.map(|(words, _)| words).collect();
+    varying.extend(lines.filter(|(words, _)| kinds.contains(words)).map(|(_, number)| number));
+    varying
+}
+
 fn text(outputs: &Outputs, name: &str) -> Option<Bytes> {
     outputs.iter().find(|it| output_name(it.0) == name).map(|it| it.1.clone())
 }
 
-/// The first word of this machine's name, and the year, give or take two days.
+/// Words of the lines that describe a run: the first word of this machine's name, the year, give or
+/// take two days, and [`MACHINE_WORDS`].
 fn stamps() -> Vec<String> {
     const DAY_S: u64 = 86_400;
     const YEAR_S: u64 = 31_556_952;
@@ -127,5 +155,6 @@ fn stamps() -> Vec<String> {
     let years = [now.saturating_sub(2 * DAY_S), now + 2 * DAY_S].map(|it| 1970 + it / YEAR_S);
     let host = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let host = host.split(|it: char| !it.is_ascii_alphanumeric()).find(|it| !it.is_empty());
-    years.iter().map(u64::to_string).chain(host.map(str::to_owned)).collect()
+    let words = host.into_iter().chain(MACHINE_WORDS.split(' ')).map(str::to_owned);
+    years.iter().map(u64::to_string).chain(words).collect()
 }

@@ -22,18 +22,18 @@ const UNREPEATABLE_HINT: &str = "the native program's output varies between runs
     times or dates, seed from the clock, or have racing threads. Exclude such text with `--ignore \
     TEXT`, `--mask TEXT` or `--skip NAME`, or give the program a fixed seed and one thread. Then \
     check again, since such lines can hide other differences";
-const STAMP_HINT: &str = "lines differ that have a date or this machine's name, which the sandbox \
-    does not have. Exclude them with `--ignore TEXT` or `--mask TEXT`";
-const SANITIZE_HINT: &str = "build with `manyhands cc --sanitize` to find bad pointers and, with \
-    -m32, overflows of `long`. Math functions may differ in the last bit, which a random search or \
-    a chaotic system amplifies, and `-ffast-math` rounds differently with each compiler. If the \
+const STAMP_HINT: &str = "lines differ that seem to describe the date, the machine or the \
+    compiler. Exclude them with `--ignore TEXT` or `--mask TEXT`";
+const SANITIZE_HINT: &str = "compare with a native build at `-O0`. If that changes the native \
+    results, they depend on `-ffast-math` or on a fault such as an unset variable. Build with \
+    `manyhands cc --sanitize` to find bad pointers and, with -m32, overflows of `long`. If the \
     differences are harmless, allow them with `--ignore`, `--mask`, `--skip` or `--tolerance`";
 const ROUNDING_HINT: &str = "the cause is rounding: on a processor without FMA, the native program \
     gives the sandbox's results. The program amplifies the last bit of math functions, as it does \
     between two processors, so neither result is more correct";
-const LIKELY_ROUNDING_HINT: &str = "the cause is probably rounding: without FMA, the native \
-    results change about as much. The program amplifies the last bit of math functions, as it \
-    would between two processors";
+const LIKELY_ROUNDING_HINT: &str = "the cause is probably rounding: when only the last bit of math \
+    functions changes, the native results change about as much. The program amplifies that bit, \
+    as it would between two processors";
 const COMPILED_FMA_HINT: &str = "the cause may be rounding: the native build uses FMA \
     instructions, as with `-march=native`, and the sandbox does not. To find out, compare with a \
     native build that has only `-O2 -ffp-contract=off`";
@@ -67,22 +67,24 @@ pub(super) struct SampleRow {
     /// Whether a second native run agreed with the first. Only mismatching units are rerun.
     pub(super) native_is_repeatable: Option<bool>,
     /// What a native run without fused multiply-add gave, if there was one.
-    pub(super) without_fma: Option<WithoutFma>,
+    pub(super) without_fma: Option<Rerun>,
+    /// Whether the native program's own code has fused multiply-add, which no run can avoid.
+    pub(super) has_own_fma: bool,
+    /// What a native run gave whose math functions had another last bit.
+    pub(super) with_other_last_bits: Option<Rerun>,
     /// The end of the native program's standard error, if it failed.
     pub(super) native_log: Option<String>,
 }
 
-/// How a native run without fused multiply-add compares with the other runs.
+/// How a native run that rounds differently compares with the other runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum WithoutFma {
+pub(super) enum Rerun {
     EqualsSandbox,
     /// It differs from the usual native run about as much as the sandbox does.
     DiffersAsMuch,
     DiffersLess,
     Unchanged,
-    /// No run can be without it, because the program's own code has it.
-    CompiledIn,
 }
 
 /// The outcome of the sandbox run or the native run.
@@ -108,7 +110,7 @@ pub(super) struct FileRow {
     /// Whether it differs in a place on which the native runs agree. Then `comparison` leaves out
     /// the other places.
     pub(super) has_repeatable_difference: bool,
-    /// Whether those places are all lines with a date or this machine's name.
+    /// Whether those places are all lines about the date, the machine or the compiler.
     pub(super) differs_in_stamps: bool,
     /// The tool whose output was compared, in place of the file's bytes.
     pub(super) decoded_with: Option<&'static str>,
@@ -222,6 +224,8 @@ impl SampleRow {
             outputs,
             native_is_repeatable: None,
             without_fma: None,
+            has_own_fma: false,
+            with_other_last_bits: None,
             native_log,
         }
     }
@@ -305,24 +309,26 @@ impl NativeRow {
         let is_unrepeatable = different().any(|it| it.native_is_repeatable == Some(false));
         let has_stamps = different().flat_map(|it| &it.outputs).any(|it| it.differs_in_stamps);
         let repeatable = || different().filter(|it| it.has_repeatable_difference());
-        let all_are = |kinds: &[WithoutFma]| {
-            let is_such = |it: &SampleRow| it.without_fma.is_some_and(|it| kinds.contains(&it));
+        let all = |is_such: fn(&SampleRow) -> bool| {
             repeatable().next().is_some() && repeatable().all(is_such)
         };
         // Otherwise, another cause may hide behind the rounding.
-        let is_proven = all_are(&[WithoutFma::EqualsSandbox]);
-        let is_rounding = all_are(&[WithoutFma::EqualsSandbox, WithoutFma::DiffersAsMuch]);
-        let has_own_fma = repeatable().any(|it| it.without_fma == Some(WithoutFma::CompiledIn));
+        let is_proven = all(|it| it.without_fma == Some(Rerun::EqualsSandbox));
+        let is_rounding = all(|it| {
+            let mut reruns = [it.without_fma, it.with_other_last_bits].into_iter().flatten();
+            reruns.any(|it| matches!(it, Rerun::EqualsSandbox | Rerun::DiffersAsMuch))
+        });
+        let has_own_fma = repeatable().any(|it| it.has_own_fma);
         let is_open = repeatable().next().is_some() && !is_proven;
         let tolerance = self.tolerance_hint();
         let decoder = self.decoder_hint();
         let hints = [
             decoder.as_deref(),
+            cause_hint.filter(|_| !is_proven),
             is_rounding.then_some(if is_proven { ROUNDING_HINT } else { LIKELY_ROUNDING_HINT }),
             has_own_fma.then_some(COMPILED_FMA_HINT),
             is_unrepeatable.then_some(UNREPEATABLE_HINT),
             has_stamps.then_some(STAMP_HINT),
-            cause_hint.filter(|_| !is_proven),
             (is_open && has_unordered_call).then_some(ORDER_HINT),
             (is_open && !is_rounding && !has_own_fma && cause_hint.is_none())
                 .then_some(SANITIZE_HINT),
@@ -348,9 +354,17 @@ impl NativeRow {
     fn tolerance_hint(&self) -> Option<String> {
         let files = self.samples.iter().flat_map(|it| &it.outputs);
         let files = files.filter(|it| it.has_repeatable_difference && !it.differs_in_stamps);
-        let sizes = files.map(|it| it.comparison.size());
-        let tolerance = passing_tolerance(sizes.reduce(f64::max)?)?;
-        Some(format!("`--tolerance {tolerance:e}` would accept the differences in numbers"))
+        let largest = |size: fn(&Comparison) -> f64| {
+            passing_tolerance(files.clone().map(|it| size(&it.comparison)).reduce(f64::max)?)
+        };
+        let relative = largest(Comparison::size);
+        // A number that should be zero has no correct digit.
+        let absolute =
+            largest(Comparison::distance).filter(|_| relative.is_none_or(|it| it > 1e-3));
+        let options = [("tolerance", relative), ("absolute-tolerance", absolute)].into_iter();
+        let options = options.filter_map(|(name, value)| Some(format!("`--{name} {:e}`", value?)));
+        let options = options.reduce(|one, other| format!("{other} or {one}"))?;
+        Some(format!("{options} would accept the differences in numbers"))
     }
 }
 

@@ -10,10 +10,10 @@ use manyhands_worker::sandbox::{RunReport, Unit};
 
 use super::compare::{Agreement, Rules};
 use super::decode::Decoders;
-use super::fma;
 use super::native::{NativeProgram, NativeRun};
 use super::reruns::Reruns;
-use super::sample::{self, SampleRow, WithoutFma, compare_outputs};
+use super::rounding;
+use super::sample::{self, Rerun, SampleRow, compare_outputs};
 use super::save::save_outputs;
 
 /// Minimum time between the starts of two native runs, so that `time(NULL)` differs.
@@ -61,14 +61,8 @@ impl Sampler<'_> {
             decoders.apply(&mut second.outputs).await;
             let reruns = Reruns::new(outputs, &native, &second, (self.job, &self.rules));
             reruns.separate_noise(&mut row);
-            if row.has_repeatable_difference() && fma::can_be_disabled() {
-                let mut third = self.run(unit, &fma::DISABLING_VARIABLES).await?;
-                decoders.apply(&mut third.outputs).await;
-                row.without_fma = reruns.judge(&row, &third);
-            }
-            let is_open = row.without_fma != Some(WithoutFma::EqualsSandbox);
-            if row.has_repeatable_difference() && is_open && self.has_own_fma().await {
-                row.without_fma = Some(WithoutFma::CompiledIn);
+            if row.has_repeatable_difference() {
+                self.try_rounding(unit, &mut row, (&reruns, &decoders)).await?;
             }
         }
         let agreement = row.agreement;
@@ -76,9 +70,32 @@ impl Sampler<'_> {
         Ok(agreement)
     }
 
-    async fn has_own_fma(&self) -> bool {
-        self.samples.iter().any(|it| it.without_fma == Some(WithoutFma::CompiledIn))
-            || fma::is_compiled_in(&self.program.path).await
+    /// Finds out whether rounding explains the difference in `row`.
+    async fn try_rounding(
+        &self,
+        unit: &Unit,
+        row: &mut SampleRow,
+        (reruns, decoders): (&Reruns<'_>, &Decoders),
+    ) -> Result<(), Failure> {
+        if rounding::can_disable_fma() {
+            let mut run = self.run(unit, &rounding::WITHOUT_FMA).await?;
+            decoders.apply(&mut run.outputs).await;
+            row.without_fma = reruns.judge(row, &run);
+        }
+        if row.without_fma == Some(Rerun::EqualsSandbox) {
+            return Ok(());
+        }
+        row.has_own_fma = self.samples.iter().any(|it| it.has_own_fma)
+            || rounding::has_own_fma(&self.program.path).await;
+        let folder = tempfile::tempdir()?;
+        if row.without_fma != Some(Rerun::DiffersAsMuch)
+            && let Some(library) = rounding::last_bit_library(folder.path()).await
+        {
+            let mut run = self.run(unit, &[("LD_PRELOAD", &library.to_string_lossy())]).await?;
+            decoders.apply(&mut run.outputs).await;
+            row.with_other_last_bits = reruns.judge(row, &run);
+        }
+        Ok(())
     }
 
     async fn run(&self, unit: &Unit, variables: &[(&str, &str)]) -> Result<NativeRun, Failure> {

@@ -7,7 +7,7 @@ use manyhands_core::base::time::Span;
 
 use super::compare::{Agreement, Comparison, Difference, Excerpt};
 use super::format::{field, sanitise, thousands};
-use super::sample::{FileRow, NativeRow, SampleRow, WithoutFma};
+use super::sample::{FileRow, NativeRow, Rerun, SampleRow};
 use crate::plural::counted;
 
 /// Limits on the text output for each unit. `--json` prints everything.
@@ -96,16 +96,19 @@ fn outputs(sample: &SampleRow) -> Vec<String> {
     {
         lines.push("a second native run failed".to_owned());
     }
-    lines.extend(sample.without_fma.map(|result| {
-        let text = match result {
-            WithoutFma::EqualsSandbox => "agrees with the sandbox",
-            WithoutFma::DiffersAsMuch => "differs from the first about as much",
-            WithoutFma::DiffersLess => "differs from the first too, but less",
-            WithoutFma::Unchanged => "agrees with the first",
-            WithoutFma::CompiledIn => "is not possible: the program has it compiled in",
-        };
-        format!("a native run without FMA {text}")
-    }));
+    let reruns = [
+        ("without FMA", sample.without_fma.filter(|_| !sample.has_own_fma)),
+        ("with other last bits of math functions", sample.with_other_last_bits),
+    ];
+    for (kind, result) in reruns {
+        let text = result.map(|result| match result {
+            Rerun::EqualsSandbox => "agrees with the sandbox",
+            Rerun::DiffersAsMuch => "differs from the first about as much",
+            Rerun::DiffersLess => "differs from the first too, but less",
+            Rerun::Unchanged => "agrees with the first",
+        });
+        lines.extend(text.map(|text| format!("a native run {kind} {text}")));
+    }
     lines
 }
 
@@ -113,6 +116,9 @@ fn second_run(file: &FileRow) -> Option<String> {
     let text = match (file.native_is_repeatable?, file.has_repeatable_difference) {
         (true, _) => "agrees with the first".to_owned(),
         (false, false) => "also differs from the first".to_owned(),
+        (false, true) if file.comparison.lines_varying == 0 => {
+            "agrees with the first here".to_owned()
+        }
         (false, true) => {
             let varying = counted(file.comparison.lines_varying, "other line");
             format!("agrees with the first here, but not in {varying}")

@@ -162,6 +162,7 @@ impl Run {
             is_new |= corrections.add_signatures(&diagnostics)?;
         }
         is_new |= corrections.add_link_order(&diagnostics, arguments);
+        is_new |= corrections.omit_replaced_main(&diagnostics);
         Ok(options.is_some_and(|it| corrections.add_options(it)) || is_new)
     }
 

@@ -10,7 +10,7 @@ use std::process::Command;
 
 use manyhands_toolchain::common_symbols;
 use manyhands_toolchain::diagnostics::Findings;
-use manyhands_toolchain::diagnostics::linker::{preempted_objects, true_signatures};
+use manyhands_toolchain::diagnostics::linker::{preempted_objects, replaced_main, true_signatures};
 use tempfile::TempDir;
 
 /// An adapter for a `main` with three parameters, since the startup code passes only two. It is
@@ -31,6 +31,8 @@ pub(crate) struct Corrections {
     options: Vec<Vec<OsString>>,
     /// The objects that must precede the archives.
     early_objects: BTreeSet<OsString>,
+    /// The objects that are left out.
+    omitted_objects: BTreeSet<OsString>,
     /// The search path of the installed libraries.
     libraries: Vec<OsString>,
 }
@@ -42,6 +44,7 @@ impl Corrections {
             sources: BTreeMap::new(),
             options: Vec::new(),
             early_objects: BTreeSet::new(),
+            omitted_objects: BTreeSet::new(),
             libraries,
         })
     }
@@ -97,6 +100,11 @@ impl Corrections {
         self.early_objects.len() > known
     }
 
+    /// Leaves out the `main` of a shared library, as Linux would. Returns whether that is new.
+    pub(crate) fn omit_replaced_main(&mut self, diagnostics: &str) -> bool {
+        replaced_main(diagnostics).is_some_and(|it| self.omitted_objects.insert(it.into()))
+    }
+
     /// Returns whether the search path has changed.
     pub(crate) fn set_libraries(&mut self, libraries: Vec<OsString>) -> bool {
         std::mem::replace(&mut self.libraries, libraries) != self.libraries
@@ -142,8 +150,8 @@ impl Corrections {
             let mapping = format!("{file};{}", copy.display());
             options.extend(["-Xclang", "-remap-file", "-Xclang", &mapping].map(OsString::from));
         }
-        let (early, rest) =
-            arguments.iter().cloned().partition(|it| self.early_objects.contains(it));
+        let kept = arguments.iter().filter(|it| !self.omitted_objects.contains(*it));
+        let (early, rest) = kept.cloned().partition(|it| self.early_objects.contains(it));
         Ok([options, self.options.concat(), early, rest, self.libraries.clone()].concat())
     }
 }

@@ -11,7 +11,7 @@ use manyhands_toolchain::dialect::is_feature_test;
 use manyhands_toolchain::gfortran::corrections::{self, Corrections};
 use manyhands_toolchain::gfortran::statements::{self, PREPROCESS, Statement, decode, encode};
 use manyhands_toolchain::gfortran::{OPENMP_HEADER, Request, Source, submodule_file};
-use manyhands_toolchain::internal::edited_lines;
+use manyhands_toolchain::internal::{correct_modules, edited_lines};
 
 use crate::download::files::cannot_write;
 use crate::link::output;
@@ -143,13 +143,14 @@ impl Flang<'_> {
 
     /// Moves the module files to their folder. An unchanged one keeps its time, as with gfortran.
     fn publish_modules(&self) -> Result<(), Failure> {
+        let mut paths = Vec::new();
         for entry in fs::read_dir(&self.scratch)? {
-            let (name, staged) =
-                entry.map(|it| (it.file_name().display().to_string(), it.path()))?;
-            if staged.extension() != Some("mod".as_ref()) {
-                continue;
-            }
-            let bytes = fs::read(&staged)?;
+            paths.extend(Some(entry?.path()).filter(|it| it.extension() == Some("mod".as_ref())));
+        }
+        let mut files = paths.iter().map(fs::read).collect::<io::Result<Vec<_>>>()?;
+        correct_modules(&mut files);
+        for (staged, bytes) in paths.into_iter().zip(files) {
+            let name = staged.file_name().unwrap_or_default().display().to_string();
             for name in submodule_file(&name, &decode(&bytes)).into_iter().chain([name]) {
                 let path = self.request.module_folder.join(".").join(name);
                 if !fs::read(&path).is_ok_and(|it| it == bytes) {

@@ -119,6 +119,12 @@ impl Number {
         (self.mantissa.is_sign_negative(), digits, power)
     }
 
+    /// The absolute difference.
+    pub(super) fn distance(&self, other: &Self) -> f64 {
+        let value = |it: &Self| it.mantissa * 10_f64.powi(it.exponent);
+        (value(self) - value(other)).abs()
+    }
+
     /// The relative difference of two differently printed numbers, if rounding explains it.
     pub(super) fn difference_within(&self, other: &Self, tolerance: f64) -> Option<f64> {
         if self.mantissa.is_nan() || other.mantissa.is_nan() {

@@ -195,7 +195,17 @@ impl<'a> Analysis<'a> {
             }
             other => self.call(other, is_shared),
         };
-        let effects: Effects = self.function.instructions.iter().filter_map(effect).collect();
+        // A local static is initialised once, whichever call comes first.
+        let mut is_initialising = false;
+        let is_repeated = |instruction: &&Instruction<'a>| {
+            let is_call =
+                |name| matches!(instruction, Instruction::Call { callee, .. } if *callee == name);
+            is_initialising |= is_call("@__cxa_guard_acquire");
+            is_initialising &= !is_call("@__cxa_guard_release");
+            !is_initialising
+        };
+        let repeated = self.function.instructions.iter().filter(is_repeated);
+        let effects: Effects = repeated.filter_map(effect).collect();
         let name = self.file.symbol(self.function.name);
         let function = (!effects.is_empty()).then_some(Fact::Function { name, effects });
         let sites = (0..self.function.instructions.len()).filter_map(|index| self.site(index));
@@ -216,6 +226,18 @@ mod tests {
 }
 ";
         assert_eq!(facts(ir), "f normal operator(,0)\nf operator 0 1\n");
+    }
+
+    #[test]
+    fn initialising_a_local_static_is_no_effect() {
+        let ir = "define void @constant() {
+  %0 = call i32 @__cxa_guard_acquire(ptr @guard)
+  store double 6.28, ptr @value
+  call void @__cxa_guard_release(ptr @guard)
+  store i32 1, ptr @count
+}
+";
+        assert!(facts(ir).contains("@count") && !facts(ir).contains("@value"), "{}", facts(ir));
     }
 
     #[test]
