@@ -239,9 +239,15 @@ fn varying_line_does_not_hide_a_real_difference() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn second_native_run_has_another_clock() {
+    Project::printing("", "none\n", "date +%B").expect(NATIVE, 1, &["also differs"]);
+}
+
+#[test]
 fn date_is_told_from_a_wrong_result() {
     for (count, is_wrong) in [(1, false), (2, true)] {
-        let script = format!("echo built in $(date +%Y); echo count {count}");
+        let script = format!("echo built in $(LD_PRELOAD= date +%Y); echo count {count}");
         let text =
             Project::printing("", "built in 1970\ncount 1\n", &script).expect(NATIVE, 1, &[]);
         assert_eq!(

@@ -10,13 +10,15 @@ use manyhands_worker::sandbox::{RunReport, Unit};
 
 use super::compare::{Agreement, Rules};
 use super::decode::Decoders;
+use super::fma;
 use super::native::{NativeProgram, NativeRun};
+use super::preload::{self, Library};
 use super::reruns::Reruns;
-use super::rounding;
 use super::sample::{self, Rerun, SampleRow, compare_outputs};
 use super::save::save_outputs;
 
-/// Minimum time between the starts of two native runs, so that `time(NULL)` differs.
+/// Minimum time between the starts of two native runs, so that `time(NULL)` differs even in a
+/// statically linked program.
 const RERUN_GAP: Duration = Duration::from_millis(1_100);
 
 /// The native build, and its comparisons so far.
@@ -57,7 +59,10 @@ impl Sampler<'_> {
         let mut row = SampleRow::new(index, run, &native, files);
         if row.agreement == Agreement::Different && row.both_succeeded() {
             tokio::time::sleep_until((started + RERUN_GAP).into()).await;
-            let mut second = self.run(unit, &[]).await?;
+            let mut second = match self.run_preloaded(unit, preload::OTHER_CLOCK).await? {
+                Some(run) => run,
+                None => self.run(unit, &[]).await?,
+            };
             decoders.apply(&mut second.outputs).await;
             let reruns = Reruns::new(outputs, &native, &second, (self.job, &self.rules));
             reruns.separate_noise(&mut row);
@@ -77,8 +82,8 @@ impl Sampler<'_> {
         row: &mut SampleRow,
         (reruns, decoders): (&Reruns<'_>, &Decoders),
     ) -> Result<(), Failure> {
-        if rounding::can_disable_fma() {
-            let mut run = self.run(unit, &rounding::WITHOUT_FMA).await?;
+        if fma::can_be_disabled() {
+            let mut run = self.run(unit, &fma::DISABLING_VARIABLES).await?;
             decoders.apply(&mut run.outputs).await;
             row.without_fma = reruns.judge(row, &run);
         }
@@ -86,16 +91,21 @@ impl Sampler<'_> {
             return Ok(());
         }
         row.has_own_fma = self.samples.iter().any(|it| it.has_own_fma)
-            || rounding::has_own_fma(&self.program.path).await;
-        let folder = tempfile::tempdir()?;
+            || fma::is_compiled_in(&self.program.path).await;
         if row.without_fma != Some(Rerun::DiffersAsMuch)
-            && let Some(library) = rounding::last_bit_library(folder.path()).await
+            && let Some(mut run) = self.run_preloaded(unit, preload::LAST_BIT).await?
         {
-            let mut run = self.run(unit, &[("LD_PRELOAD", &library.to_string_lossy())]).await?;
             decoders.apply(&mut run.outputs).await;
             row.with_other_last_bits = reruns.judge(row, &run);
         }
         Ok(())
+    }
+
+    /// Returns `None` if the library cannot be built, or the program fails with it.
+    async fn run_preloaded(&self, unit: &Unit, source: &str) -> Result<Option<NativeRun>, Failure> {
+        let Some(library) = Library::build(source).await else { return Ok(None) };
+        let run = self.run(unit, &[("LD_PRELOAD", &library.path())]).await?;
+        Ok(Some(run).filter(|it| it.failure.is_none()))
     }
 
     async fn run(&self, unit: &Unit, variables: &[(&str, &str)]) -> Result<NativeRun, Failure> {
