@@ -15,6 +15,7 @@ mod hints;
 mod hot_spots;
 mod missing_files;
 mod native;
+mod native_verdict;
 mod preload;
 mod replicates;
 mod report;

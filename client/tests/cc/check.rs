@@ -117,3 +117,26 @@ pub(crate) fn last_bit_of_math_functions_is_named() -> Result<(), String> {
     folder.expect(&format!("$M cc -DSTART=0.01 a.c; {check}"), 1, "--sanitize");
     Ok(())
 }
+
+pub(crate) fn hints_fit_the_program() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write("job.toml", "name = 'a'\nmodule = 'a.out'\n");
+    folder.write("native", "#!/bin/sh\necho 2.5");
+    let blas = "__attribute__((weak)) double ddot_(double x) { return x; }";
+    for (definitions, value, hint) in [
+        ("", "time(0) + 0.5", "compare with a native build at `-O0`"),
+        ("", "(double)expl(count)", "the cause may be `long double`"),
+        (blas, "ddot_(count) / 2", "rounding in BLAS"),
+        ("volatile char big[300 << 20];", "big[count] + 0.5", "static arrays fill its memory"),
+    ] {
+        let headers = ["math", "stdio", "time"].map(|it| format!("#include <{it}.h>\n")).concat();
+        let main = format!("int main(int count, char **words) {{ printf(\"%f\\n\", {value}); }}");
+        folder.write("a.c", &format!("{headers}{definitions}{main}"));
+        folder.expect(
+            "chmod +x native; $M cc -fno-lto a.c; $M check job.toml --native native",
+            1,
+            hint,
+        );
+    }
+    Ok(())
+}

@@ -329,6 +329,10 @@ fn fortran_limits_are_reported() -> Result<(), String> {
         folder.expect(&format!("$M fc -c {options} a.f90"), code, text);
     }
     folder.expect("$M cc -c -ff2c a.f90", 1, "`-ff2c` is not supported");
+    for (members, code, text) in [("x, i", 0, ""), ("i, x", 1, "/b/ requires 4 bytes of padding")] {
+        folder.write("packed.f90", &format!("real(8) x\ncommon /b/ {members}\nend"));
+        folder.expect("$M fc -c -fno-align-commons packed.f90", code, text);
+    }
     let source = "use ieee_arithmetic; logical l; real(10) x; call random_number(x)
         call ieee_set_underflow_mode(.false.)
         call ieee_get_flag(ieee_overflow, l); call system('ls'); print *, l, x / 3; end";

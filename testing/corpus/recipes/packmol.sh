@@ -11,4 +11,4 @@ job='stdin = { file = "input/box.inp" }
 outputs = ["output.pdb"]'
 compare=(--ignore 'Running time')
 limit='differs: its search amplifies the last bit of `sin` and `cos`'
-reported='Math functions may differ in the last bit'
+reported='the cause is probably rounding'

@@ -19,6 +19,9 @@ use self::tokens::{Number, Token};
 const EXCERPT_BEFORE_BYTES: usize = 36;
 const EXCERPT_BYTES: usize = 72;
 
+/// In text, at most one in this many bytes is such a control character as NUL.
+const CONTROL_RATIO: usize = 16;
+
 /// Which differences are acceptable.
 #[derive(Debug, Clone, Default, Serialize)]
 pub(super) struct Rules {
@@ -221,6 +224,23 @@ pub(super) fn compare_except(
         result.floats = floats::difference(sandbox, native, byte_offset);
         return result;
     }
+    let aligned = compare_text([sandbox, native], rules, varying, true);
+    if aligned.other_difference.is_none() {
+        return aligned;
+    }
+    // Repeated lines may pass for shifted ones.
+    let paired = compare_text([sandbox, native], rules, varying, false);
+    if paired.other_difference.is_none() { paired } else { aligned }
+}
+
+/// Compares line by line. With `may_shift`, it looks past lines that only one side has.
+fn compare_text(
+    [sandbox, native]: [&[u8]; 2],
+    rules: &Rules,
+    varying: &BTreeSet<u64>,
+    may_shift: bool,
+) -> Comparison {
+    let mut result = Comparison::default();
     let (mut sandbox, mut native) = (lines(sandbox, rules), lines(native, rules));
     let (mut left, mut right) = (VecDeque::new(), VecDeque::new());
     let mut first_has_extra_lines = false;
@@ -246,9 +266,13 @@ pub(super) fn compare_except(
                 [1, 1]
             }
             Err([at_a, at_b]) => {
-                let gap = align::gap(&left, &right, |a, b| {
+                let agree = |a: &Line<'_>, b: &Line<'_>| {
                     a.bytes == b.bytes || compare_line(a.bytes, b.bytes, rules).is_ok()
-                });
+                };
+                let gap = match may_shift {
+                    true => align::gap(&left, &right, agree),
+                    false => [a, b].map(|line| usize::from(line.is_some())),
+                };
                 let changed = [(&left, gap[0]), (&right, gap[1])]
                     .map(|(window, count)| Vec::from_iter(window.range(..count).copied()));
                 result.add_changed(&changed, rules, varying);
@@ -276,9 +300,11 @@ pub(super) fn compare_except(
     result
 }
 
-/// Whether `bytes` has control characters that text, even text for a terminal, does not have.
+/// Whether `bytes` has control characters that text, even text for a terminal, does not have. A few
+/// in valid UTF-8 do not count, such as the ends of C strings that Fortran prints.
 pub(super) fn is_binary(bytes: &[u8]) -> bool {
-    bytes.iter().any(|byte| matches!(byte, 0..=6))
+    let count = bytes.iter().filter(|byte| matches!(byte, 0..=6)).count();
+    count * CONTROL_RATIO > bytes.len() || count > 0 && str::from_utf8(bytes).is_err()
 }
 
 fn common_prefix(a: &[u8], b: &[u8]) -> usize {

@@ -27,16 +27,23 @@ pub(super) fn dependence(
     let has_succeeded = |run: &RunReport| matches!(run.outcome, Outcome::Success(_));
     let effect_of = |variable: &str| {
         memchr::memmem::find(&job.module.bytes, variable.as_bytes())?;
-        let (second, diagnostics) = compiled.run_once(perturbed(unit.clone(), variable, first));
+        let (second, diagnostics) = compiled.run_once(perturbed(unit, Some(variable), first));
         if diagnostics.hit_memory_limit || matches!(second.outcome, Outcome::HostError(_)) {
             return None;
         }
         if !has_succeeded(&second) {
             return Some("the program fails".to_owned());
         }
-        let [before, after] = [first, &second].map(|run| job_outputs(run, &job.manifest));
-        let mut files = compare_outputs(&before, &after, &job.manifest, rules).into_iter();
-        let changed = files.find(|it| it.comparison.agreement == Agreement::Different)?;
+        let changed_since = |earlier: &RunReport| {
+            let [before, after] = [earlier, &second].map(|run| job_outputs(run, &job.manifest));
+            let mut files = compare_outputs(&before, &after, &job.manifest, rules).into_iter();
+            files.find(|it| it.comparison.agreement == Agreement::Different)
+        };
+        let mut changed = changed_since(first)?;
+        // The next profile also has another clock.
+        if unit.environment().is_none() {
+            changed = changed_since(&compiled.run_once(perturbed(unit, None, first)).0)?;
+        }
         Some(format!("`{}` changes", changed.name))
     };
     if !has_succeeded(first) {
@@ -50,10 +57,11 @@ pub(super) fn dependence(
     ))
 }
 
-fn perturbed(mut unit: Unit, variable: &str, first: &RunReport) -> Unit {
+fn perturbed(unit: &Unit, variable: Option<&str>, first: &RunReport) -> Unit {
+    let mut unit = unit.clone();
     // The oldest sandbox profile has fixed variables, so such a unit runs with the next one.
     let defaults = || GuestEnvironment { env: environment([]), outputs: Vec::new() };
-    unit.environment_mut().get_or_insert_with(defaults).env.push(variable.to_owned());
+    unit.environment_mut().get_or_insert_with(defaults).env.extend(variable.map(str::to_owned));
     unit.limits.cpu_ms = first.usage.cpu_ms.saturating_mul(CPU_FACTOR).max(CPU_MS_MIN);
     unit
 }

@@ -24,6 +24,12 @@ pub(super) fn fatal_message(run: &RunReport) -> Option<String> {
 }
 
 pub(super) fn trap_hint(run: &RunReport) -> Option<&'static str> {
+    if fatal_message(run).is_some_and(|it| it.starts_with("no memory is left for the arguments")) {
+        return Some(
+            "the program's static arrays fill its memory; set `memory` in the job file to more \
+             than the peak shown above",
+        );
+    }
     (trap(run) == Some(Trap::MemoryOutOfBounds)).then_some(
         "this may be a stack overflow: link with `-Wl,-z,stack-size=BYTES` for a larger stack. \
          Otherwise, `manyhands cc --sanitize` may locate the fault",
@@ -52,7 +58,10 @@ pub(super) fn collision_hint(outputs: &[String]) -> Option<String> {
 }
 
 /// Builds a failure with the given hints, one on each line.
-pub(super) fn failure<const N: usize>(message: String, hints: [Option<&str>; N]) -> Failure {
+pub(super) fn failure<'a>(
+    message: String,
+    hints: impl IntoIterator<Item = Option<&'a str>>,
+) -> Failure {
     let hints: Vec<&str> = hints.into_iter().flatten().collect();
     let failure = Failure::failed(message);
     if hints.is_empty() { failure } else { failure.hint(hints.join("\n      ")) }

@@ -16,6 +16,7 @@ use super::checkpoint::CheckpointRow;
 use super::findings::Findings;
 use super::hints;
 use super::hot_spots::HotSpotsRow;
+use super::native_verdict::{self, Suspects};
 use super::sample::{NativeRow, SampleRow};
 use super::scratch::output_name;
 use crate::cost::Cost;
@@ -41,6 +42,8 @@ pub(super) struct CheckRow {
     pub(super) long_double: Option<LongDoubleRow>,
     /// Calls whose arguments have side effects, which GCC evaluates in another order.
     pub(super) argument_order: Vec<String>,
+    #[serde(skip)]
+    library_hints: Vec<&'static str>,
     pub(super) outcome: &'static str,
     pub(super) message: Option<String>,
     /// The active calls at a trap, innermost first.
@@ -158,11 +161,13 @@ pub(super) fn verdict(row: &CheckRow) -> Result<(), Failure> {
     if !row.reproducible {
         return Err(Failure::failed("the two runs differ, so hosts would disagree on the result"));
     }
-    let cause_hint = row.findings.cause_hint();
-    let has_unordered_call = !row.argument_order.is_empty();
-    row.native
-        .as_ref()
-        .map_or(Ok(()), |it| it.verdict(cause_hint, has_unordered_call, collision_hint))
+    let suspects = Suspects {
+        finding: row.findings.cause_hint(),
+        libraries: &row.library_hints,
+        has_long_double: row.long_double.is_some(),
+        has_unordered_call: !row.argument_order.is_empty(),
+    };
+    row.native.as_ref().map_or(Ok(()), |it| native_verdict::verdict(it, &suspects, collision_hint))
 }
 
 /// A failure's message with only the last lines of the log that it quotes. The log is shown above.
@@ -218,6 +223,7 @@ pub(super) fn row(
         long_double: long_double_call(module)
             .map(|call| LongDoubleRow { called: call.called, caller: call.caller }),
         argument_order: argument_order::findings(module),
+        library_hints: native_verdict::library_hints(module),
         outcome,
         message,
         stack: stack(run, &job_file.module.bytes),

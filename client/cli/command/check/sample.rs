@@ -3,8 +3,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use manyhands_console::failure::Failure;
-use manyhands_console::terminal::plain;
 use manyhands_core::job::manifest::Manifest;
 use manyhands_worker::guest;
 use manyhands_worker::sandbox::{AppErrorKind, Content, Outcome, RunReport};
@@ -17,30 +15,6 @@ use super::scratch::{Outputs, STDOUT, output_name};
 
 /// Below this CPU time, a native run is mostly process start-up.
 const MEASURABLE: Duration = Duration::from_millis(50);
-
-const UNREPEATABLE_HINT: &str = "the native program's output varies between runs: it may print \
-    times or dates, seed from the clock, or have racing threads. Exclude such text with `--ignore \
-    TEXT`, `--mask TEXT` or `--skip NAME`, or give the program a fixed seed and one thread. Then \
-    check again, since such lines can hide other differences";
-const STAMP_HINT: &str = "lines differ that seem to describe the date, the machine or the \
-    compiler. Exclude them with `--ignore TEXT` or `--mask TEXT`";
-const SANITIZE_HINT: &str = "compare with a native build at `-O0`. If that changes the native \
-    results, they depend on `-ffast-math` or on a fault such as an unset variable. Build with \
-    `manyhands cc --sanitize` to find bad pointers and, with -m32, overflows of `long`. If the \
-    differences are harmless, allow them with `--ignore`, `--mask`, `--skip` or `--tolerance`";
-const ROUNDING_HINT: &str = "the cause is rounding: on a processor without FMA, the native program \
-    gives the sandbox's results. The program amplifies the last bit of math functions, as it does \
-    between two processors, so neither result is more correct";
-const LIKELY_ROUNDING_HINT: &str = "the cause is probably rounding: when only the last bit of math \
-    functions changes, the native results change about as much. The program amplifies that bit, \
-    as it would between two processors";
-const COMPILED_FMA_HINT: &str = "the cause may be rounding: the native build uses FMA \
-    instructions, as with `-march=native`, and the sandbox does not. To find out, compare with a \
-    native build that has only `-O2 -ffp-contract=off`";
-const ORDER_HINT: &str = "the order in which arguments are evaluated may cause the difference: in \
-    the calls listed above, compute the arguments in separate statements, last one first";
-const SCRATCH_HINT: &str = "the native program runs in a scratch folder: `/in` and `/out` work in \
-    arguments and `env`, but not if they are hard-coded in its source";
 
 /// The result of `--native`.
 #[derive(Debug, Serialize)]
@@ -95,7 +69,7 @@ pub(super) struct RunRow {
     pub(super) exit_code: Option<i32>,
     pub(super) cpu_ms: u64,
     #[serde(skip)]
-    trap_hint: Option<&'static str>,
+    pub(super) trap_hint: Option<&'static str>,
 }
 
 /// One output, which at least one side wrote.
@@ -278,100 +252,6 @@ impl NativeRow {
         let slowdown = is_measurable.then(|| sandbox.div_duration_f64(native));
         Self { program, rules, agreement, slowdown, samples }
     }
-
-    /// Fails unless every sample succeeded in both runs, with matching outputs. `cause_hint`
-    /// points to a finding that could explain a difference.
-    pub(super) fn verdict(
-        &self,
-        cause_hint: Option<&str>,
-        has_unordered_call: bool,
-        collision_hint: Option<&str>,
-    ) -> Result<(), Failure> {
-        for SampleRow { unit, sandbox, native, .. } in &self.samples {
-            if let Some(failure) = &sandbox.failure {
-                let log_hint = format!("check again with `--unit {unit}` to see the program's log");
-                let hints = [sandbox.trap_hint, collision_hint, Some(&log_hint)];
-                return Err(hints::failure(format!("unit {unit}: the program {failure}"), hints));
-            }
-            if let Some(failure) = &native.failure {
-                let message = format!("unit {unit}: the native program {failure}");
-                return Err(hints::failure(message, [collision_hint, Some(SCRATCH_HINT)]));
-            }
-        }
-        if !self.rules.skip.is_empty() && self.samples.iter().all(SampleRow::is_empty) {
-            return Err(Failure::failed("`--skip` leaves nothing to compare")
-                .hint("`--ignore TEXT` and `--mask TEXT` exclude only parts of an output"));
-        }
-        if self.agreement != Agreement::Different {
-            return Ok(());
-        }
-        let different = || self.samples.iter().filter(|it| it.agreement == Agreement::Different);
-        let is_unrepeatable = different().any(|it| it.native_is_repeatable == Some(false));
-        let has_stamps = different().flat_map(|it| &it.outputs).any(|it| it.differs_in_stamps);
-        let repeatable = || different().filter(|it| it.has_repeatable_difference());
-        let all = |is_such: fn(&SampleRow) -> bool| {
-            repeatable().next().is_some() && repeatable().all(is_such)
-        };
-        // Otherwise, another cause may hide behind the rounding.
-        let is_proven = all(|it| it.without_fma == Some(Rerun::EqualsSandbox));
-        let is_rounding = all(|it| {
-            let mut reruns = [it.without_fma, it.with_other_last_bits].into_iter().flatten();
-            reruns.any(|it| matches!(it, Rerun::EqualsSandbox | Rerun::DiffersAsMuch))
-        });
-        let has_own_fma = repeatable().any(|it| it.has_own_fma);
-        let is_open = repeatable().next().is_some() && !is_proven;
-        let tolerance = self.tolerance_hint();
-        let decoder = self.decoder_hint();
-        let hints = [
-            decoder.as_deref(),
-            cause_hint.filter(|_| !is_proven),
-            is_rounding.then_some(if is_proven { ROUNDING_HINT } else { LIKELY_ROUNDING_HINT }),
-            has_own_fma.then_some(COMPILED_FMA_HINT),
-            is_unrepeatable.then_some(UNREPEATABLE_HINT),
-            has_stamps.then_some(STAMP_HINT),
-            (is_open && has_unordered_call).then_some(ORDER_HINT),
-            (is_open && !is_rounding && !has_own_fma && cause_hint.is_none())
-                .then_some(SANITIZE_HINT),
-            tolerance.as_deref(),
-        ];
-        let units: Vec<String> = different().map(|sample| sample.unit.to_string()).collect();
-        let (plural, units) = (if units.len() == 1 { "" } else { "s" }, units.join(", "));
-        let message = format!("the sandbox and the native program differ on unit{plural} {units}");
-        Err(hints::failure(message, hints))
-    }
-
-    /// Names the tool with which the content of an output could be compared.
-    fn decoder_hint(&self) -> Option<String> {
-        let mut files = self.samples.iter().flat_map(|it| &it.outputs);
-        let (name, tool) = files.find_map(|it| Some((plain(&it.name), it.needs_decoder?)))?;
-        Some(format!(
-            "the bytes of `{name}` also depend on the time and on libraries' versions. To compare \
-             its content, install `{tool}`, or use a smaller output that it can read"
-        ))
-    }
-
-    /// Names the tolerance that would accept the repeatable differences, if all are in floats.
-    fn tolerance_hint(&self) -> Option<String> {
-        let files = self.samples.iter().flat_map(|it| &it.outputs);
-        let files = files.filter(|it| it.has_repeatable_difference && !it.differs_in_stamps);
-        let largest = |size: fn(&Comparison) -> f64| {
-            passing_tolerance(files.clone().map(|it| size(&it.comparison)).reduce(f64::max)?)
-        };
-        let relative = largest(Comparison::size);
-        // A number that should be zero has no correct digit.
-        let absolute =
-            largest(Comparison::distance).filter(|_| relative.is_none_or(|it| it > 1e-3));
-        let options = [("tolerance", relative), ("absolute-tolerance", absolute)].into_iter();
-        let options = options.filter_map(|(name, value)| Some(format!("`--{name} {:e}`", value?)));
-        let options = options.reduce(|one, other| format!("{other} or {one}"))?;
-        Some(format!("{options} would accept the differences in numbers"))
-    }
-}
-
-/// The next number above `relative` that has one significant digit, if that is below 1.
-fn passing_tolerance(relative: f64) -> Option<f64> {
-    let candidates = (-20..0).flat_map(|power| (1..=9).map(move |it| format!("{it}e{power}")));
-    candidates.filter_map(|it| it.parse().ok()).find(|it| *it >= relative)
 }
 
 #[cfg(test)]

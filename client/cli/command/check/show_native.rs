@@ -66,12 +66,19 @@ fn failures(sample: &SampleRow) -> Vec<String> {
     for (side, run) in [("sandbox", &sample.sandbox), ("native ", &sample.native)] {
         lines.push(format!("{side}  {}", run.failure.as_deref().unwrap_or("succeeded")));
     }
-    let log: Vec<&str> = sample.native_log.iter().flat_map(|log| log.trim_end().lines()).collect();
+    let log: Vec<&str> =
+        sample.native_log.iter().flat_map(|log| without_backtrace(log).lines()).collect();
     for line in &log[log.len().saturating_sub(LOG_LINES_MAX)..] {
         let line: String = line.chars().take(LOG_LINE_CHARS_MAX).collect();
         lines.push(format!("         {}", sanitise(&line)));
     }
     lines
+}
+
+/// gfortran follows its error with a backtrace.
+fn without_backtrace(log: &str) -> &str {
+    let starts = ["Error termination. Backtrace:", "Backtrace for this error:"];
+    starts.iter().find_map(|it| log.split_once(it)).map_or(log, |(error, _)| error).trim_end()
 }
 
 /// Describes the outputs that decide the sample's agreement.

@@ -23,6 +23,8 @@ const CORRECTED_RUNS_MAX: usize = 6;
 /// No option disables this warning. A missing feature is an error anyway.
 const NOISE: &[u8] = b"warning: OpenMP support for version";
 
+const FIND_PADDING: [&str; 2] = ["-Wcommon-block-padding", "-fsyntax-only"];
+
 /// The files that flang reads.
 const NORMALISED: &str = "normalised.f";
 const CORRECTED: &str = "corrected.f";
@@ -62,8 +64,24 @@ impl Flang<'_> {
             return Err(Failure::failed(format!("{}: {problem}", self.source.path.display()))
                 .hint("ask SELECTED_REAL_KIND for at least 4 digits"));
         }
+        if self.request.has("-fno-align-commons") {
+            self.refuse_padding()?;
+        }
         self.publish_modules()?;
         Ok(Some(ir))
+    }
+
+    /// Fails if a COMMON block has padding, which flang cannot leave out.
+    fn refuse_padding(&self) -> Result<(), Failure> {
+        let file = if self.scratch.join(CORRECTED).exists() { CORRECTED } else { NORMALISED };
+        let warnings = decode(&self.run(file, &FIND_PADDING)?.stderr);
+        let Some(line) = warnings.lines().find(|it| it.contains(FIND_PADDING[0])) else {
+            return Ok(());
+        };
+        let problem =
+            line.replace("portability: ", "").replace(&format!(" [{}]", FIND_PADDING[0]), "");
+        Err(Failure::failed(format!("{problem}, and `-fno-align-commons` is not supported"))
+            .hint("put the block's larger types first, or remove the option"))
     }
 
     /// The folder with flang's intrinsic modules and its OpenMP header.
@@ -86,7 +104,8 @@ impl Flang<'_> {
 
     fn run(&self, file: &str, action: &[&str]) -> io::Result<Output> {
         let mut command = Command::new(self.program);
-        command.args(self.request.flang_options(self.source));
+        let options = self.request.flang_options(self.source).into_iter();
+        command.args(options.filter(|it| it != "-w" || action != FIND_PADDING));
         command.arg("-I").arg(self.scratch.join(HEADERS));
         command.args((file == CORRECTED).then_some("-ffixed-line-length=none"));
         command.arg("-module-dir").arg(&self.scratch).args(action);

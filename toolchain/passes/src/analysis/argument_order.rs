@@ -20,7 +20,7 @@ use wasmparser::{Parser, Payload};
 
 pub use self::extraction::annotate;
 use self::facts::{Effect, Effects, FACTS_SECTION, Fact, Object, Site, Symbol};
-use self::symbols::{display_name, written_by_libc};
+use self::symbols::{display_name, is_harmless, written_by_libc};
 
 /// The custom section with one line for each finding.
 const FINDINGS_SECTION: &str = "manyhands.argument-order";
@@ -71,7 +71,7 @@ fn find(facts: &str) -> BTreeSet<String> {
     }
     let mut program = Program { functions: &functions, writes: BTreeMap::new() };
     let finding = |Site { file, caller, callee, arguments }: &Site| {
-        let cause = program.conflict(arguments)?;
+        let cause = program.conflict(arguments).filter(|it| !is_harmless(it))?;
         let [caller, callee, cause] = [caller, callee, &cause].map(display_name);
         Some(format!("`{callee}` in `{caller}` ({file}), by `{cause}`"))
     };
@@ -153,6 +153,7 @@ mod tests {
         );
         let independent = ["next(%a) | next(%b)", "rand() rand() | pure()", "%a | %a", "x() | x()"];
         assert_eq!(independent.map(found), [0; 4]);
+        assert_eq!(find("f fftw_tensor_copy 0\ns a.c f g %a | fftw_tensor_copy(%a)").len(), 0);
     }
 
     #[test]

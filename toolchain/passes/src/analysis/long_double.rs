@@ -94,8 +94,8 @@ fn is_library(name: &str) -> bool {
         || name.starts_with("manyhands_") && !is_entry
         // Fortran's runtime has a case for each kind.
         || name.starts_with("_gfortran") || name.starts_with("_FortranA") && !name.ends_with("10")
-        // So have HDF5's conversions.
-        || name.starts_with("H5T__")
+        // So have HDF5's private functions.
+        || name.starts_with("H5") && name.contains("__")
         || CONVERSIONS.iter().any(|part| name.contains(part))
 }
 

@@ -20,7 +20,7 @@ const FOLDERS: [&str; 3] = ["-I", "-isystem", "-fintrinsic-modules-path="];
 /// Options that change results, and that flang lacks.
 const REFUSED: &str = "\
     -fdefault-real-1* -freal-* -finteger-4-integer-8 -ff2c -fpack-derived -fshort-enums \
-    -fmodule-private -fno-align-commons -fno-sign-zero -fno-pad-source -fcoarray=lib";
+    -fmodule-private -fno-sign-zero -fno-pad-source -fcoarray=lib";
 
 /// The values of `-finit-*` that we can provide.
 const ZEROING: &str = "-finit-local-zero -finit-real=zero -finit-integer=0 -finit-logical=false";
@@ -40,7 +40,7 @@ const REPORTED: [(&str, &str); 5] = [
 /// Options that need no translation, or that are read elsewhere.
 const CONSUMED: &str = "\
     -W* -w -std=* -pedantic* -cpp -nocpp -M* -traditional* -undef -C -ffpe-trap= -fcheck=no-* \
-    -fcheck=bounds -ffpe-trap=none";
+    -fcheck=bounds -ffpe-trap=none -fno-align-commons";
 
 /// The same for switches that gcc has too, without `-f` or `-fno-`.
 const CONSUMED_SWITCHES: &str =

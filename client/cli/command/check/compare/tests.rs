@@ -157,6 +157,18 @@ fn ignored_lines_are_skipped_on_each_side() {
 }
 
 #[test]
+fn stray_nul_does_not_make_text_binary() {
+    let text = |number| format!("started Tue Jan 5\0\nenergy {number}\n");
+    assert_eq!(diff(text("1.2345"), text("1.2346")).agreement, WithinTolerance);
+}
+
+#[test]
+fn repeated_lines_are_no_shift() {
+    let comparison = diff("1e-17\n0.0\n0.0\n0.0\n0.0\n", "0.0\n0.0\n0.0\n0.0\n0.0\n");
+    assert_eq!((comparison.lines_different, comparison.other_difference), (1, None));
+}
+
+#[test]
 fn binary_outputs_must_be_identical() {
     assert_eq!(diff("\0 1.2345", "\0 1.2345").agreement, Identical);
     let difference = diff("\0 1.2345", "\0 1.2346").first_difference;

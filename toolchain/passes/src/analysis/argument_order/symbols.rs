@@ -25,6 +25,11 @@ pub(super) fn written_by_libc(function: &Symbol) -> Option<Object> {
     }
 }
 
+/// Whether a function is one of FFTW's own, which seem to change their arguments but copy them.
+pub(super) fn is_harmless(function: &Symbol) -> bool {
+    ["fftw_", "fftwf_"].iter().any(|prefix| function.0.starts_with(prefix))
+}
+
 /// Whether a symbol belongs to the C++ library or Boost, whose own writes are rarely observable.
 pub(super) fn is_standard_library(symbol: &str) -> bool {
     let name = symbol.strip_prefix("@_Z").map(|it| it.trim_start_matches(['N', 'K', 'Z']));
