@@ -3,12 +3,20 @@
 use std::path::{Path, PathBuf};
 
 pub use crate::legacy::{f2c, sysroot32};
+pub use crate::link::interposition::interposed;
 pub use crate::setup::cache::{SysrootError, cache};
 pub use crate::setup::install_advice::{InstallAdvice, LLVM_VERSION};
 pub use crate::setup::sysroot;
 use crate::setup::tools::SearchPaths;
-pub use crate::source::gfortran::edits::edited_lines;
+pub use crate::source::gfortran::edits::Edits;
 pub use crate::source::gfortran::modules::correct as correct_modules;
+use crate::source::gfortran::{Request, Source, includes};
+
+/// Like [`includes::expand`], with the lines that it has edited.
+#[must_use]
+pub fn expand_fortran(request: &Request, source: &Source, text: &str) -> (String, Edits) {
+    includes::expand_with_edits(request, source, text)
+}
 
 /// The folder in `cache` in which `manyhands cc --install compiler` installs LLVM.
 #[must_use]

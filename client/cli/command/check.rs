@@ -345,9 +345,11 @@ impl Check {
             (runs, diagnostics, row)
         })
         .await?;
+        let inputs: Vec<String> = unit.inputs.iter().map(|it| it.path().to_owned()).collect();
         let row = |findings, native| {
             let mut row = report::row(job, original.as_deref(), first, &runs, findings);
             (row.checkpoint, row.native) = (checkpoint, native);
+            row.add_folder_hint(&job.manifest.draft().outputs, &inputs);
             row
         };
         let mut findings = Findings::default();

@@ -376,10 +376,26 @@ pub(crate) fn zlib_is_found_once_installed() -> Result<(), String> {
     folder.expect(&install, 0, "is installed");
     folder.expect(&manyhands("cc program.c -lz"), 0, "");
     assert_eq!(folder.manyhands("cc-run a.out"), "42 e8b7be43");
+    needs_programs("cmake")?;
+    folder.write(
+        "CMakeLists.txt",
+        "cmake_minimum_required(VERSION 3.18)
+        project(program C)
+        find_library(USUAL z REQUIRED)
+        set(CMAKE_FIND_LIBRARY_SUFFIXES ${CMAKE_SHARED_LIBRARY_SUFFIX})
+        find_library(SHARED ${NAME} REQUIRED)
+        add_executable(program program.c)
+        target_link_libraries(program ${SHARED})",
+    );
+    let (code, output) = folder.shell(&manyhands("cc --run cmake -DNAME=absent ."));
+    assert!(code == 1 && !output.contains("hint"), "{output}");
+    folder.expect(&manyhands("cc --run sh -c 'cmake -DNAME=z . && make'"), 0, "");
+    folder.expect("grep USUAL: CMakeCache.txt", 0, "libz.a");
+    assert_eq!(folder.manyhands("cc-run program"), "42 e8b7be43");
     Ok(())
 }
 
-pub(crate) fn program_replaces_the_main_of_its_shared_library() -> Result<(), String> {
+pub(crate) fn program_replaces_definitions_of_its_shared_library() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write("part.c", "int part(void) { return 20; }");
     for parameters in ["void", "int count, char **arguments"] {
@@ -389,7 +405,15 @@ pub(crate) fn program_replaces_the_main_of_its_shared_library() -> Result<(), St
         );
         let build =
             "$M cc -shared -DN=1 main.c part.c -o libpart.so; $M cc -DN=2 main.c libpart.so";
-        folder.expect(&format!("{build}; $M cc-run a.out"), 22, "");
+        assert_eq!(folder.shell(&format!("{build}; $M cc-run a.out")), (22, String::new()));
     }
+    // There are more duplicates than the linker lists by default.
+    let build = r#"for n in $(seq 90); do echo "int f$n(void) { return N; }" >f$n.c; done
+        echo 'int f1(void), f90(void); int part(void) { return f1() + f90(); }' >part.c
+        cat f*.c >all.c; $M cc -shared -DN=1 part.c f*.c -o libpart.so
+        $M cc -DN=2 main.c all.c libpart.so; $M cc-run a.out"#;
+    folder.expect(build, 6, "both the program and a shared library define `f");
+    let partial = "cat part.c all.c >both.c; $M cc -shared -DN=1 both.c -o libpart.so";
+    folder.expect(&format!("{partial}; $M cc -DN=2 main.c f1.c libpart.so"), 1, "duplicate symbol");
     Ok(())
 }

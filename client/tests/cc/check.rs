@@ -67,6 +67,9 @@ pub(crate) fn binary_formats_are_compared_by_their_content() -> Result<(), Strin
         check("0.25", 0, &format!("o, decoded by {tool}: no difference"));
         check("0.2500000001", 0, "equal within the tolerance");
         check("0.26", 1, "`--tolerance 4e-2` would accept");
+        if tool == "h5dump" {
+            check("0.26", 1, "v: (1): 0.25");
+        }
     }
     folder.expect("PATH=/absent $M check job.toml --native native", 1, "install `ncdump`");
     Ok(())
@@ -137,6 +140,37 @@ pub(crate) fn hints_fit_the_program() -> Result<(), String> {
             1,
             hint,
         );
+    }
+    Ok(())
+}
+
+pub(crate) fn version_of_a_library_gets_no_tolerance() -> Result<(), String> {
+    let folder = Folder::new()?;
+    folder.write("job.toml", "name = 'a'\nmodule = 'a.out'\n");
+    for line in ["tool=3.0+htslib-1.16", "Version: 2.16", "HDF5 library v1.16"] {
+        folder.write("native", &format!("#!/bin/sh\necho '{line}'"));
+        let main = format!("int main(void) {{ puts(\"{}\"); }}", line.replace("16", "21"));
+        folder.write("a.c", &format!("#include <stdio.h>\n{main}"));
+        let (code, output) =
+            folder.shell("chmod +x native; $M cc a.c; $M check job.toml --native native");
+        assert!(code == 1 && output.contains("a library's version"), "{output}");
+        assert!(!output.contains("tolerance") && !output.contains("-O0"), "{output}");
+    }
+    Ok(())
+}
+
+pub(crate) fn missing_output_folder_is_named() -> Result<(), String> {
+    let folder = Folder::new()?;
+    let job = "name = 'a'\nmodule = 'a.out'\noutputs = ['res/*.txt']\n";
+    for status in ["!file", "0"] {
+        let main =
+            format!(r#"int main() {{ FILE *file = fopen("res/a.txt", "w"); return {status}; }}"#);
+        folder.write("a.c", &format!("#include <stdio.h>\n{main}"));
+        folder.write("job.toml", job);
+        folder.expect("$M cc a.c; $M check job.toml", 1, r#"`path = "res/placeholder"`"#);
+        let input = "input = [{ file = 'a.c', path = 'res/placeholder' }]";
+        folder.write("job.toml", &format!("{job}{input}"));
+        folder.expect("$M check job.toml", 0, "res/a.txt");
     }
     Ok(())
 }

@@ -19,6 +19,7 @@ pub(crate) const TESTS: &[(&str, Test)] = trials!(
     fortran_openmp_equals_gfortran,
     fortran_commands_equal_gfortran,
     module_may_name_a_variable_int,
+    every_edited_file_is_named,
     fortran_files_are_shared_with_a_native_build,
     fortran_locals_keep_values_that_old_code_needs,
     fortran_block_data_is_taken_from_an_archive_and_padded,
@@ -416,5 +417,21 @@ fn module_may_name_a_variable_int() -> Result<(), String> {
     );
     folder.write("main.f90", "use outer\nprint '(9i2)', filled([1, 2], 1, 7)\nend");
     folder.expect("$M fc -c modules.f90; $M fc main.f90 modules.o; $M cc-run a.out", 0, " 7 7 7\n");
+    Ok(())
+}
+
+fn every_edited_file_is_named() -> Result<(), String> {
+    let folder = Folder::new()?;
+    needs_programs("flang-22")?;
+    folder.write("tabs.F", "#define N 3\r\n\tprint *, N\r\n\tend\r\n");
+    assert_eq!(folder.shell("$M fc -c tabs.F"), (0, String::new()));
+    folder.write("loop.inc", "x = 1\n!DIR$ IVDEP\n");
+    folder.write("a.f90", "#define N 3\ninclude 'loop.inc'\nend\n");
+    let notes = ["a.f90, to read line 1", "loop.inc, to read line 2"]
+        .map(|it| format!("manyhands cc: note: compiled an edited copy of {it} as GCC does\n"));
+    assert_eq!(folder.shell("$M fc -c a.f90"), (0, notes.concat()));
+    let build = "for n in $(seq 30); do printf '!DIR$ IVDEP\\nend' >m$n.f90; done
+        $M cc --run sh -c 'gfortran -fsyntax-only m*.f90' 2>&1 | grep -c 'edited copy'";
+    assert_eq!(folder.shell(build), (0, "30\n".to_owned()));
     Ok(())
 }

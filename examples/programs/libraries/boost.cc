@@ -5,6 +5,7 @@
 #include <boost/iostreams/filter/bzip2.hpp>
 #include <boost/iostreams/filter/gzip.hpp>
 #include <boost/iostreams/filtering_stream.hpp>
+#include <boost/math/special_functions/gamma.hpp>
 #include <boost/program_options.hpp>
 #include <boost/random.hpp>
 #include <boost/regex.hpp>
@@ -29,6 +30,7 @@ int main() {
     std::vector<long> numbers(parsed_count());
     boost::mt19937 generator(1);
     boost::thread([&] { std::generate(numbers.begin(), numbers.end(), generator); }).join();
+    std::cout << boost::math::gamma_p(2.5, 1.0) << '\n';
     fs::create_directories("a/b");
     {
         fs::ofstream file("a/b/numbers");

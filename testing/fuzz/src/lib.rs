@@ -269,7 +269,7 @@ pub fn compiler(bytes: &[u8]) {
     fortran(&String::from_utf8_lossy(bytes));
 }
 
-/// The text is flang's IR, its diagnostics, its preprocessed source and an object file.
+/// The text is flang's IR, its diagnostics, its preprocessed source, a module and an object file.
 fn fortran(text: &str) {
     use manyhands_passes::{common_blocks, fortran};
     use manyhands_toolchain::diagnostics::linker;
@@ -281,6 +281,7 @@ fn fortran(text: &str) {
     blocks.scan(manyhands_toolchain::ir::edit_fortran(text, &options).as_bytes());
     drop((blocks.definitions(), fortran::bounds::check(text)));
     drop((linker::true_signatures(text), linker::preempted_objects(text).count()));
+    _ = manyhands_toolchain::internal::interposed(text).count();
     drop([None, Some(9)].map(|length| lines::normalise(text, lines::Layout::Fixed(length))));
     let request = Request::parse(&["a.f".into(), "a.f90".into()]).unwrap_or_default();
     for source in &request.sources {
@@ -288,6 +289,7 @@ fn fortran(text: &str) {
         drop(includes::expand(&request, source, &text.replace('/', "")));
     }
     corrections::Corrections::find(text, text, true).apply(&mut statements::parse(text));
+    manyhands_toolchain::internal::correct_modules(&mut [statements::encode(text)]);
 }
 
 /// The tar archive in a native job's image. Nothing may appear beside the target folder.

@@ -16,7 +16,8 @@ use manyhands_toolchain::abi::Abi;
 use manyhands_toolchain::arguments::{Language, output};
 use manyhands_toolchain::dialect::is_feature_test;
 use manyhands_toolchain::gfortran::statements::decode;
-use manyhands_toolchain::gfortran::{self, F77_OPTIONS, Request, dependencies, includes};
+use manyhands_toolchain::gfortran::{self, F77_OPTIONS, Request, dependencies};
+use manyhands_toolchain::internal::expand_fortran;
 use manyhands_toolchain::library::Store;
 use manyhands_toolchain::tools::SearchPaths;
 
@@ -91,8 +92,8 @@ fn translate(flang: &Flang<'_>, compiler: &Compiler, path: &Path) -> Result<bool
     if request.has("-E") && !request.has("-M -MM") {
         return write(&output(&request.rest).unwrap_or_else(|| "-".into()), &bytes).map(|()| true);
     }
-    let text = includes::expand(request, source, &decode(&bytes));
-    let Some(ir) = flang.compile(&text)? else { return Ok(false) };
+    let (text, edits) = expand_fortran(request, source, &decode(&bytes));
+    let Some(ir) = flang.compile(&text, edits)? else { return Ok(false) };
     if let Some(file) = dependencies::file(request, source) {
         write(&file, dependencies::rule(request, source, &text, &flang.statements()?).as_bytes())?;
     }

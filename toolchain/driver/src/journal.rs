@@ -17,6 +17,8 @@ const BYTES_MAX: u64 = 64 << 20;
 /// One line of the file.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) enum Entry {
+    /// The note that an edited copy of a file was compiled.
+    EditedCopy(String),
     /// A warning that the program may behave differently from a native build.
     Warning(String),
     /// The cause of a failed compilation, or a hint for fixing it.

@@ -46,8 +46,8 @@ pub(crate) fn note_edited_copy(file: &str, lines: &[usize]) {
         "note: compiled an edited copy of {file}, to read {noun} {}{more} as GCC does",
         listed.join(", ")
     );
-    // A build repeats it at its end, once for each header.
-    if !Entry::Warning(text.clone()).record() {
+    // A build shows it at its end, once for each file.
+    if !Entry::EditedCopy(text.clone()).record() {
         show(&text);
     }
 }

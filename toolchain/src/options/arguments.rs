@@ -68,8 +68,13 @@ const DEFINITIONS: [&str; 4] = [
 ];
 
 /// The options for 64-bit Linux.
-const OPTIONS_64: [&str; 4] =
-    ["-D__linux__=1", "-D__linux=1", "-D__gnu_linux__=1", "-stdlib=libstdc++"];
+const OPTIONS_64: [&str; 5] = [
+    "-D__linux__=1",
+    "-D__linux=1",
+    "-D__gnu_linux__=1",
+    "-DBOOST_COMPILER_CONFIG=<manyhands-boost.h>",
+    "-stdlib=libstdc++",
+];
 
 /// The version of OpenMP that GCC 12 claims. Older Mesons do not know clang's.
 const GCC_OPENMP: [&str; 2] = ["-U_OPENMP", "-D_OPENMP=201511"];
@@ -241,8 +246,8 @@ fn platform(language: Language, target: Target<'_>) -> Vec<OsString> {
     for prefix in OVERRIDE_HEADERS {
         arguments.extend(["-isystem".into(), target.sysroot.join(prefix).into_os_string()]);
     }
-    let options = if Abi::of(target.triple) == Abi::Lp64 { OPTIONS_64 } else { OPTIONS_32 };
-    arguments.extend(DEFINITIONS.into_iter().chain(options).map(OsString::from));
+    let options = if Abi::of(target.triple) == Abi::Lp64 { &OPTIONS_64[..] } else { &OPTIONS_32 };
+    arguments.extend(DEFINITIONS.iter().chain(options).map(OsString::from));
     arguments.extend(instruction_sets::builtins().map(OsString::from));
     arguments.extend(exception_options(target.exceptions, language).iter().map(OsString::from));
     arguments

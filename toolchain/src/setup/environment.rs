@@ -145,6 +145,8 @@ impl Environment {
         // For `find_library(m)` and the like.
         let libraries = tools.libraries.display();
         let prefixes = self.prefixes(tools, "").join(";");
+        // These come last, for a search that accepts only shared libraries.
+        let links = self.prefixes(tools, "/shared").join(";");
         let processor = Abi::of(tools.triple).processor();
         format!(
             "# For CMake, by `manyhands cc --print-env`.\n\
@@ -160,7 +162,7 @@ impl Environment {
              set(CMAKE_SKIP_RPATH ON CACHE BOOL \"\")\n\
              set(BUILD_SHARED_LIBS OFF CACHE BOOL \"\")\n\
              list(APPEND CMAKE_PREFIX_PATH \"{prefixes}\")\n\
-             list(APPEND CMAKE_LIBRARY_PATH \"{libraries}\")\n\
+             list(APPEND CMAKE_LIBRARY_PATH \"{libraries};{links}\")\n\
              list(APPEND CMAKE_IGNORE_PATH /usr/include /usr/lib /usr/lib64 /lib /lib64)\n\
              set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)\n\
              set(CMAKE_FIND_USE_CMAKE_SYSTEM_PATH OFF)\n"

@@ -13,6 +13,7 @@ use memchr::memmem::Finder;
 use serde::Serialize;
 
 use self::floats::FloatDifference;
+pub(super) use self::tokens::VERSION_WORDS;
 use self::tokens::{Number, Token};
 
 /// An excerpt shows this many bytes before a difference, and this many in total.
@@ -146,7 +147,9 @@ impl Comparison {
             let measure = |p: &Number, q: &Number, offsets: [usize; 2]| {
                 if rules.accepted_difference(p, q).is_none() {
                     self.distance_max = self.distance_max.max(p.distance(q));
-                    self.add_tokens(p.difference_within(q, f64::INFINITY), [*a, *b], offsets);
+                    let relative = p.difference_within(q, f64::INFINITY);
+                    let is_version = tokens::is_version(b.bytes, offsets[1]);
+                    self.add_tokens(relative.filter(|_| !is_version), [*a, *b], offsets);
                 }
                 true
             };

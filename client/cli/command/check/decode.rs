@@ -19,6 +19,9 @@ const DECODED_BYTES_MAX: u64 = 512 << 20;
 /// The tools print the name of their file, so it is always the same.
 const FILE_NAME: &str = "output";
 
+/// So much of a dataset's name is repeated on each of its lines.
+const NAME_BYTES_MAX: usize = 24;
+
 /// A program and its arguments.
 type Tool = &'static [&'static str];
 
@@ -109,5 +112,19 @@ async fn decode(tool: Tool, bytes: &[u8]) -> Option<Bytes> {
     let mut decoded = Vec::new();
     let mut output = child.stdout.take()?.take(DECODED_BYTES_MAX);
     output.read_to_end(&mut decoded).await.ok()?;
-    (output.limit() > 0 && child.wait().await.ok()?.success()).then(|| decoded.into())
+    (output.limit() > 0 && child.wait().await.ok()?.success())
+        .then(|| if tool == H5DUMP { with_names(&decoded) } else { decoded }.into())
+}
+
+/// Starts each line of h5dump with the name of the dataset or attribute that precedes it.
+fn with_names(dump: &[u8]) -> Vec<u8> {
+    let (mut named, mut name) = (Vec::new(), b"".as_slice());
+    for line in dump.split_inclusive(|it| *it == b'\n').map(<[u8]>::trim_ascii_start) {
+        if line.starts_with(b"DATASET \"") || line.starts_with(b"ATTRIBUTE \"") {
+            name = line.split(|it| *it == b'"').nth(1).unwrap_or_default();
+            name = &name[..name.len().min(NAME_BYTES_MAX)];
+        }
+        named.extend([name, b": ", line].concat());
+    }
+    named
 }

@@ -1,5 +1,7 @@
 //! Hints about why a run failed. Only `check` shows them; they do not affect workers' reports.
 
+use std::path::Path;
+
 use manyhands_console::failure::Failure;
 use manyhands_worker::sandbox::{AppErrorKind, Outcome, RunReport, Trap};
 
@@ -54,6 +56,21 @@ pub(super) fn collision_hint(outputs: &[String]) -> Option<String> {
     Some(format!(
         "`outputs` lists `{name}`, but the program's working folder already has a subfolder of \
          that name; give the output another name"
+    ))
+}
+
+/// A hint if one of `outputs` is in a folder that is neither there at the start nor has any of the
+/// `files` that the program got or wrote.
+pub(super) fn folder_hint(outputs: &[String], files: &[&String]) -> Option<String> {
+    let folders =
+        outputs.iter().filter_map(|it| it.split(['*', '?', '{']).next()?.rsplit_once('/'));
+    let is_there = |folder: &str| {
+        is_folder_name(folder) || files.iter().any(|it| Path::new(it).starts_with(folder))
+    };
+    let folder = sanitise(folders.map(|(folder, _)| folder).find(|it| !is_there(it))?);
+    Some(format!(
+        "the program starts without the folder `{folder}`. If it does not create that itself, add \
+         any small file to `input`, with `path = \"{folder}/placeholder\"`"
     ))
 }
 

@@ -14,8 +14,8 @@ const UNREPEATABLE_HINT: &str = "the native program's output varies between runs
     times or dates, seed from the clock, or have racing threads. Exclude such text with `--ignore \
     TEXT`, `--mask TEXT` or `--skip NAME`, or give the program a fixed seed and one thread. Then \
     check again, since such lines can hide other differences";
-const STAMP_HINT: &str = "lines differ that seem to describe the date, the machine or the \
-    compiler. Exclude them with `--ignore TEXT` or `--mask TEXT`";
+const STAMP_HINT: &str = "lines differ that seem to describe the date, the machine, the \
+    compiler or a library's version. Exclude them with `--ignore TEXT` or `--mask TEXT`";
 const SANITIZE_HINT: &str = "compare with a native build at `-O0`. If that changes the native \
     results, they depend on `-ffast-math` or on a fault such as an unset variable. Build with \
     `manyhands cc --sanitize` to find bad pointers and, with -m32, overflows of `long`. If the \
@@ -71,17 +71,17 @@ pub(super) fn library_hints(module: &[u8]) -> Vec<&'static str> {
 pub(super) fn verdict(
     row: &NativeRow,
     suspects: &Suspects<'_>,
-    collision_hint: Option<&str>,
+    outputs_hint: Option<&str>,
 ) -> Result<(), Failure> {
     for SampleRow { unit, sandbox, native, .. } in &row.samples {
         if let Some(failure) = &sandbox.failure {
             let log_hint = format!("check again with `--unit {unit}` to see the program's log");
-            let hints = [sandbox.trap_hint, collision_hint, Some(&log_hint)];
+            let hints = [sandbox.trap_hint, outputs_hint, Some(&log_hint)];
             return Err(hints::failure(format!("unit {unit}: the program {failure}"), hints));
         }
         if let Some(failure) = &native.failure {
             let message = format!("unit {unit}: the native program {failure}");
-            return Err(hints::failure(message, [collision_hint, Some(SCRATCH_HINT)]));
+            return Err(hints::failure(message, [outputs_hint, Some(SCRATCH_HINT)]));
         }
     }
     if !row.rules.skip.is_empty() && row.samples.iter().all(SampleRow::is_empty) {
@@ -143,7 +143,7 @@ fn decoder_hint(samples: &[SampleRow]) -> Option<String> {
     let (name, tool) = files.find_map(|it| Some((plain(&it.name), it.needs_decoder?)))?;
     Some(format!(
         "the bytes of `{name}` also depend on the time and on libraries' versions. To compare \
-             its content, install `{tool}`, or use a smaller output that it can read"
+         its content, install `{tool}`, or use a smaller output that it can read"
     ))
 }
 

@@ -79,10 +79,18 @@ pub(super) struct CheckRow {
     #[serde(skip)]
     trap_hint: Option<&'static str>,
     #[serde(skip)]
-    collision_hint: Option<String>,
+    outputs_hint: Option<String>,
 }
 
 impl CheckRow {
+    /// After a failure, considers that one of the job's `outputs` lacks its folder.
+    pub(super) fn add_folder_hint(&mut self, outputs: &[String], inputs: &[String]) {
+        if self.outputs_hint.is_none() && (self.message.is_some() || !self.not_written.is_empty()) {
+            let files = self.outputs.iter().map(|it| &it.name).chain(&self.left).chain(inputs);
+            self.outputs_hint = hints::folder_hint(outputs, &Vec::from_iter(files));
+        }
+    }
+
     /// The time of the units that ran. `None` if one of them failed.
     pub(super) fn unit_time(&self) -> Option<UnitTime> {
         let Some(NativeRow { samples, .. }) = &self.native else {
@@ -137,10 +145,10 @@ pub(super) struct OutputRow {
 
 /// Fails if the job is not ready for the grid.
 pub(super) fn verdict(row: &CheckRow) -> Result<(), Failure> {
-    let collision_hint = row.collision_hint.as_deref();
+    let outputs_hint = row.outputs_hint.as_deref();
     if let Some(message) = &row.message {
         let files = hints::files_hint(&row.log, &row.left);
-        let hints = [row.trap_hint, collision_hint, files.as_deref()];
+        let hints = [row.trap_hint, outputs_hint, files.as_deref()];
         return Err(hints::failure(with_short_log(message), hints));
     }
     row.findings.verdict()?;
@@ -150,7 +158,7 @@ pub(super) fn verdict(row: &CheckRow) -> Result<(), Failure> {
         let written = written.iter().map(|output| &output.name).chain(&row.left);
         let written: Vec<&str> = written.map(String::as_str).collect();
         let written = if written.is_empty() { "nothing".to_owned() } else { written.join(", ") };
-        let hint = collision_hint.unwrap_or(
+        let hint = outputs_hint.unwrap_or(
             "each entry in `outputs` must match a file or folder that the program writes",
         );
         return Err(Failure::failed(format!(
@@ -167,7 +175,7 @@ pub(super) fn verdict(row: &CheckRow) -> Result<(), Failure> {
         has_long_double: row.long_double.is_some(),
         has_unordered_call: !row.argument_order.is_empty(),
     };
-    row.native.as_ref().map_or(Ok(()), |it| native_verdict::verdict(it, &suspects, collision_hint))
+    row.native.as_ref().map_or(Ok(()), |it| native_verdict::verdict(it, &suspects, outputs_hint))
 }
 
 /// A failure's message with only the last lines of the log that it quotes. The log is shown above.
@@ -248,7 +256,7 @@ pub(super) fn row(
         hot_spots: None,
         cost: None,
         trap_hint: hints::trap_hint(run),
-        collision_hint: hints::collision_hint(&draft.outputs)
+        outputs_hint: hints::collision_hint(&draft.outputs)
             .filter(|_| !job_file.module.allows_folder_names()),
     }
 }

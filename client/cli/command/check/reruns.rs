@@ -7,7 +7,7 @@ use std::time::UNIX_EPOCH;
 use bytes::Bytes;
 use manyhands_core::job::manifest::Manifest;
 
-use super::compare::{Agreement, Comparison, Rules, compare_except};
+use super::compare::{Agreement, Comparison, Rules, VERSION_WORDS, compare_except};
 use super::native::NativeRun;
 use super::sample::{FileRow, Rerun, SampleRow, compare_outputs};
 use super::scratch::{Outputs, output_name};
@@ -147,7 +147,7 @@ fn text(outputs: &Outputs, name: &str) -> Option<Bytes> {
 }
 
 /// Words of the lines that describe a run: the first word of this machine's name, the year, give or
-/// take two days, and [`MACHINE_WORDS`].
+/// take two days, [`MACHINE_WORDS`] and [`VERSION_WORDS`].
 fn stamps() -> Vec<String> {
     const DAY_S: u64 = 86_400;
     const YEAR_S: u64 = 31_556_952;
@@ -155,6 +155,7 @@ fn stamps() -> Vec<String> {
     let years = [now.saturating_sub(2 * DAY_S), now + 2 * DAY_S].map(|it| 1970 + it / YEAR_S);
     let host = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let host = host.split(|it: char| !it.is_ascii_alphanumeric()).find(|it| !it.is_empty());
-    let words = host.into_iter().chain(MACHINE_WORDS.split(' ')).map(str::to_owned);
+    let known = [MACHINE_WORDS, VERSION_WORDS].into_iter().flat_map(|it| it.split(' '));
+    let words = host.into_iter().chain(known).map(str::to_owned);
     years.iter().map(u64::to_string).chain(words).collect()
 }

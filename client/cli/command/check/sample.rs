@@ -84,7 +84,7 @@ pub(super) struct FileRow {
     /// Whether it differs in a place on which the native runs agree. Then `comparison` leaves out
     /// the other places.
     pub(super) has_repeatable_difference: bool,
-    /// Whether those places are all lines about the date, the machine or the compiler.
+    /// Whether those places are all lines about the date, the machine, the compiler or a version.
     pub(super) differs_in_stamps: bool,
     /// The tool whose output was compared, in place of the file's bytes.
     pub(super) decoded_with: Option<&'static str>,

@@ -89,6 +89,9 @@ pub(crate) fn run(compiler: &Compiler, arguments: &[OsString]) -> Result<ExitCod
         None => {}
     }
     run.findings.warnings.extend(overrides::warnings(&run.trace.defined));
+    run.findings
+        .warnings
+        .extend(corrections.replacement_warning().filter(|_| run.status.success()));
     io::stdout().write_all(&run.trace.rest)?;
     io::stderr().write_all(&run.diagnostics)?;
     if !is_feature_test(arguments) {
@@ -162,7 +165,7 @@ impl Run {
             is_new |= corrections.add_signatures(&diagnostics)?;
         }
         is_new |= corrections.add_link_order(&diagnostics, arguments);
-        is_new |= corrections.omit_replaced_main(&diagnostics);
+        is_new |= corrections.add_replacements(&diagnostics, arguments);
         Ok(options.is_some_and(|it| corrections.add_options(it)) || is_new)
     }
 

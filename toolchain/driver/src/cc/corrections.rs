@@ -10,7 +10,8 @@ use std::process::Command;
 
 use manyhands_toolchain::common_symbols;
 use manyhands_toolchain::diagnostics::Findings;
-use manyhands_toolchain::diagnostics::linker::{preempted_objects, replaced_main, true_signatures};
+use manyhands_toolchain::diagnostics::linker::{preempted_objects, true_signatures};
+use manyhands_toolchain::internal::interposed;
 use tempfile::TempDir;
 
 /// An adapter for a `main` with three parameters, since the startup code passes only two. It is
@@ -31,8 +32,8 @@ pub(crate) struct Corrections {
     options: Vec<Vec<OsString>>,
     /// The objects that must precede the archives.
     early_objects: BTreeSet<OsString>,
-    /// The objects that are left out.
-    omitted_objects: BTreeSet<OsString>,
+    /// The objects of shared libraries that the program replaces, each with one of the symbols.
+    replaced_objects: BTreeMap<OsString, String>,
     /// The search path of the installed libraries.
     libraries: Vec<OsString>,
 }
@@ -44,7 +45,7 @@ impl Corrections {
             sources: BTreeMap::new(),
             options: Vec::new(),
             early_objects: BTreeSet::new(),
-            omitted_objects: BTreeSet::new(),
+            replaced_objects: BTreeMap::new(),
             libraries,
         })
     }
@@ -100,9 +101,22 @@ impl Corrections {
         self.early_objects.len() > known
     }
 
-    /// Leaves out the `main` of a shared library, as Linux would. Returns whether that is new.
-    pub(crate) fn omit_replaced_main(&mut self, diagnostics: &str) -> bool {
-        replaced_main(diagnostics).is_some_and(|it| self.omitted_objects.insert(it.into()))
+    /// Prefers the program's definitions to those of shared libraries. Returns whether that is new.
+    pub(crate) fn add_replacements(&mut self, diagnostics: &str, arguments: &[OsString]) -> bool {
+        let known = self.replaced_objects.len();
+        let objects = interposed(diagnostics).map(|(symbol, it)| (it.into(), symbol.to_owned()));
+        self.replaced_objects.extend(objects.filter(|(it, _)| arguments.contains(it)));
+        self.replaced_objects.len() > known
+    }
+
+    /// A warning if the program has replaced more of a shared library than its `main`.
+    pub(super) fn replacement_warning(&self) -> Option<String> {
+        let mut symbols = self.replaced_objects.values();
+        let symbol = symbols.find(|it| !it.starts_with("__main_") && *it != "main")?;
+        Some(format!(
+            "both the program and a shared library define `{symbol}`, so the library's file with it \
+             is left out. On Linux, a library with hidden symbols would use its own definition"
+        ))
     }
 
     /// Returns whether the search path has changed.
@@ -150,9 +164,14 @@ impl Corrections {
             let mapping = format!("{file};{}", copy.display());
             options.extend(["-Xclang", "-remap-file", "-Xclang", &mapping].map(OsString::from));
         }
-        let kept = arguments.iter().filter(|it| !self.omitted_objects.contains(*it));
+        let kept = arguments.iter().filter(|it| !self.replaced_objects.contains_key(*it));
         let (early, rest) = kept.cloned().partition(|it| self.early_objects.contains(it));
-        Ok([options, self.options.concat(), early, rest, self.libraries.clone()].concat())
+        // If such an object has more that is needed, the link fails for its duplicates.
+        let lazy = |object: &OsString| {
+            ["-Wl,--error-limit=0,--start-lib".into(), object.clone(), "-Wl,--end-lib".into()]
+        };
+        let lazy = self.replaced_objects.keys().flat_map(lazy).collect();
+        Ok([options, self.options.concat(), early, rest, lazy, self.libraries.clone()].concat())
     }
 }
 

@@ -11,7 +11,7 @@ use manyhands_toolchain::dialect::is_feature_test;
 use manyhands_toolchain::gfortran::corrections::{self, Corrections};
 use manyhands_toolchain::gfortran::statements::{self, PREPROCESS, Statement, decode, encode};
 use manyhands_toolchain::gfortran::{OPENMP_HEADER, Request, Source, submodule_file};
-use manyhands_toolchain::internal::{correct_modules, edited_lines};
+use manyhands_toolchain::internal::{Edits, correct_modules};
 
 use crate::download::files::cannot_write;
 use crate::link::output;
@@ -41,14 +41,14 @@ pub(super) struct Flang<'a> {
 impl Flang<'_> {
     /// Compiles the source's expanded `text`. Writes the module files, and returns the IR.
     /// Returns `None` after it has shown an error.
-    pub(super) fn compile(&self, text: &str) -> Result<Option<String>, Failure> {
+    pub(super) fn compile(&self, text: &str, edits: Edits) -> Result<Option<String>, Failure> {
         fs::create_dir_all(self.scratch.join(HEADERS))?;
         // Its own folder cannot be in the search path: flang would load the intrinsic modules
         // twice. If the header is missing, flang reports that where a program includes it.
         let header = self.include_folder().join(OPENMP_HEADER);
         drop(fs::copy(header, self.scratch.join(HEADERS).join(OPENMP_HEADER)));
         fs::write(self.scratch.join(NORMALISED), encode(text))?;
-        let Output { status, stdout, stderr } = self.run_with_corrections()?;
+        let Output { status, stdout, stderr } = self.run_with_corrections(edits)?;
         let mut lines = stderr.split_inclusive(|it| *it == b'\n').filter(|it| !self.is_noise(it));
         lines.try_for_each(|line| io::stderr().write_all(line))?;
         if !status.success() {
@@ -112,7 +112,8 @@ impl Flang<'_> {
         command.arg(self.scratch.join(file)).args(["-o", "-"]).output()
     }
 
-    fn run_with_corrections(&self) -> io::Result<Output> {
+    /// Also reports the corrections, together with the earlier `edits`.
+    fn run_with_corrections(&self, mut edits: Edits) -> io::Result<Output> {
         let (mut output, mut statements) = (self.emit_ir(NORMALISED)?, Vec::new());
         let mut original = Vec::new();
         for attempt in 0..CORRECTED_RUNS_MAX {
@@ -134,7 +135,8 @@ impl Flang<'_> {
             output = self.emit_ir(CORRECTED)?;
         }
         if !is_feature_test(&[self.source.path.clone().into()]) {
-            for (file, lines) in edited_lines(&original, &statements) {
+            edits.add_corrected(&original, &statements);
+            for (file, lines) in edits.files() {
                 messages::note_edited_copy(&String::from_utf8_lossy(&encode(file)), &lines);
             }
         }

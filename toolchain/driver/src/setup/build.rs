@@ -49,7 +49,7 @@ pub(crate) fn run(command: &[OsString], variables: Vec<Variable>) -> Result<Exit
     Ok(exit_code(status))
 }
 
-/// The warnings and hints to print when the build has finished.
+/// The notes, warnings and hints to print when the build has finished.
 fn advice(entries: &BTreeSet<Entry>, has_succeeded: bool) -> Vec<String> {
     let texts = entries.iter().filter_map(|entry| match entry {
         Entry::Warning(text) => Some(text.clone()),
@@ -61,7 +61,13 @@ fn advice(entries: &BTreeSet<Entry>, has_succeeded: bool) -> Vec<String> {
     if let Some(more @ 1..) = lines.len().checked_sub(ADVICE_MAX) {
         lines.splice(..more, [format!("{more} more warnings are in the build's output")]);
     }
-    let has_linked = entries.iter().any(|it| matches!(it, Entry::Linked(_)));
+    let notes = entries.iter().filter_map(|entry| match entry {
+        Entry::EditedCopy(text) => Some(text.clone()),
+        _ => None,
+    });
+    lines.splice(..0, notes);
+    let is_own = |program: &Path| !program.iter().any(|it| it == "CMakeFiles");
+    let has_linked = entries.iter().any(|it| matches!(it, Entry::Linked(it) if is_own(it)));
     let is_trial = env::var_os(TRIAL).is_some();
     if !has_succeeded && has_linked && !is_trial && !entries.contains(&Entry::Compiled(false)) {
         lines.push(format!(

@@ -28,6 +28,10 @@ const CLEARED: &str = "\
 /// Machine code rather than bitcode, so that a program's link does not recompile the library.
 const FLAGS: &str = "-O2 -fno-lto";
 
+/// Gives each archive the name of a shared library too, for CMake's searches that accept no other.
+const SHARED_NAMES: &str = r#"mkdir -p "$DESTDIR$PREFIX/shared" && cd "$DESTDIR$PREFIX/shared"
+for file in ../lib/*.a; do [ ! -e "$file" ] || ln -s "$file" "$(basename "$file" .a).so"; done"#;
+
 /// How the names of the scripts end that builds use to find a library.
 const SCRIPTS: [&str; 3] = ["-config", "h5cc", "h5c++"];
 
@@ -198,7 +202,9 @@ fn build(
         prefix.display()
     );
     let mut shell = Command::new("sh");
-    shell.args(["-exc", &format!("{unpack}\n{}", library.recipe)]).current_dir(staging);
+    shell
+        .args(["-exc", &format!("{unpack}\n{}\n{SHARED_NAMES}", library.recipe)])
+        .current_dir(staging);
     shell.envs(variables.iter().cloned()).envs([("CFLAGS", FLAGS), ("CXXFLAGS", FLAGS)]);
     for name in CLEARED.split_whitespace() {
         shell.env_remove(name);

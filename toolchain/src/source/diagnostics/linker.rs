@@ -8,19 +8,6 @@ pub fn preempted_objects(diagnostics: &str) -> impl Iterator<Item = &str> {
     pairs.filter(|(first, _)| first.ends_with(')')).map(|(_, second)| second)
 }
 
-/// The object of a shared library that has a `main`, although the program has its own.
-#[doc(hidden)]
-#[must_use]
-pub fn replaced_main(diagnostics: &str) -> Option<&str> {
-    let lines: Vec<&str> = diagnostics.lines().collect();
-    lines.windows(2).find_map(|lines| {
-        let (_, name) = lines[0].split_once("duplicate symbol: ")?;
-        let file = lines[1].strip_prefix(">>> defined in ")?;
-        let is_from_library = file.rsplit('/').next()?.contains(".so");
-        (is_from_library && matches!(name, "main" | "__main_argc_argv")).then_some(file)
-    })
-}
-
 /// Assembly code that resolves false signature mismatches. It must be linked first.
 ///
 /// An object may take a function's address under other types, as for Fortran's `EXTERNAL`. If

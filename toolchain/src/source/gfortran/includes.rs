@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use super::edits::Edits;
 use super::lines::{marked_file, normalise};
 use super::statements::{decode, encode};
 use super::{Request, Source};
@@ -12,9 +13,15 @@ use super::{Request, Source};
 /// Returns the normalised `text` of `source` and of the files that it includes, with line markers.
 #[must_use]
 pub fn expand(request: &Request, source: &Source, text: &str) -> String {
-    let mut expansion = Expansion { request, source, open: Vec::new(), output: String::new() };
+    expand_with_edits(request, source, text).0
+}
+
+/// Like [`expand`], with the lines that it has edited.
+pub(crate) fn expand_with_edits(request: &Request, source: &Source, text: &str) -> (String, Edits) {
+    let (open, output, edits) = Default::default();
+    let mut expansion = Expansion { request, source, open, output, edits };
     expansion.append(&source.path, text);
-    expansion.output
+    (expansion.output, expansion.edits)
 }
 
 struct Expansion<'a> {
@@ -23,13 +30,16 @@ struct Expansion<'a> {
     /// The canonical paths of the files that are being included.
     open: Vec<PathBuf>,
     output: String,
+    edits: Edits,
 }
 
 impl Expansion<'_> {
     fn append(&mut self, path: &Path, text: &str) {
         let (mut file, mut next) = (decode(path.as_os_str().as_encoded_bytes()), 1_u32);
         _ = writeln!(self.output, "#line 1 \"{file}\"");
-        for line in normalise(text, self.request.layout(self.source)).lines() {
+        let normalised = normalise(text, self.request.layout(self.source));
+        for (line, original) in normalised.lines().zip(text.lines().chain([""])) {
+            self.edits.add_normalised(&file, next, [original, line]);
             next = next.saturating_add(1);
             if let Some(marked) = marked_file(line) {
                 marked.clone_into(&mut file);

@@ -2,7 +2,7 @@
 
 use super::statements::code;
 
-const BYTE_ORDER_MARK: &str = "\u{ef}\u{bb}\u{bf}";
+pub(super) const BYTE_ORDER_MARK: &str = "\u{ef}\u{bb}\u{bf}";
 /// The columns before a fixed-form statement.
 const MARGIN: usize = 6;
 

@@ -53,7 +53,45 @@ fn without_conversions(line: &str) -> String {
 /// The checksum that a file states, and the true one: the 64-bit FNV-1a of its other lines.
 fn checksums(text: &str) -> Option<(String, String)> {
     let (header, body) = text.split_once('\n')?;
+    let stated = header.split_once(CHECKSUM).map(|it| it.1).filter(|it| it.len() == 16)?;
     let step = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3);
     let hash = encode(body).into_iter().fold(0xcbf2_9ce4_8422_2325, step);
-    Some((header.split_once(CHECKSUM)?.1.to_owned(), format!("{hash:016x}")))
+    Some((stated.to_owned(), format!("{hash:016x}")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const CONVERSIONS: &str = "!mod$ v1 sum:1111111111111111
+real(4)::f(1_8:int(size(a,dim=1,kind=4)+int(n,kind=4),kind=8))\n";
+
+    fn corrected<const N: usize>(texts: [&str; N]) -> [String; N] {
+        let mut files = texts.map(encode);
+        correct(&mut files);
+        files.map(|it| decode(&it))
+    }
+
+    #[test]
+    fn file_without_a_name_int_is_unchanged() {
+        let text = format!("{CONVERSIONS}integer(4)::point,int_2\n");
+        assert_eq!(corrected([&text]), [text]);
+    }
+
+    #[test]
+    fn conversions_become_sums_and_users_get_the_new_checksum() {
+        let inner = format!("{CONVERSIONS}integer(4)::int\n");
+        let outer = "!mod$ v1 sum:2222222222222222
+!need$ 1111111111111111 n inner
+character(9,1),parameter::s=\"int(n,kind=8)\"\n";
+        let expected = [
+            "!mod$ v1 sum:7fca01d0ed3dc18c
+!need$ 1b8f6a26564a2b5a n inner
+character(9,1),parameter::s=\"int(n,kind=8)\"\n",
+            "!mod$ v1 sum:1b8f6a26564a2b5a
+real(4)::f(1_8:(size(a,dim=1,kind=4)+(n+0_4)+0_8))
+integer(4)::int\n",
+        ];
+        assert_eq!(corrected([outer, &inner]), expected);
+    }
 }

@@ -8,6 +8,9 @@ const SIGNIFICANT_DIGITS_MIN: usize = 4;
 const EXPONENT_LETTERS: [char; 4] = ['e', 'E', 'd', 'D'];
 const NON_FINITE: [&[u8]; 3] = [b"nan", b"inf", b"infinity"];
 
+/// The words that precede a version, such as the libraries that `cc --install` builds.
+pub(crate) const VERSION_WORDS: &str = "boost fftw gsl hdf5 htslib netcdf version zlib";
+
 /// A number, a word or one other byte. It is empty at the end of the line.
 pub(super) struct Token<'a> {
     /// The blanks before it.
@@ -52,6 +55,13 @@ impl<'a> Token<'a> {
             is_integer: text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'+' | b'-')),
         })
     }
+}
+
+/// Whether the number at `offset` is a version, as in `htslib-1.21`.
+pub(super) fn is_version(line: &[u8], offset: usize) -> bool {
+    let mut words = line[..offset].rsplit(|it| !it.is_ascii_alphanumeric());
+    let word = words.find(|it| !it.is_empty()).unwrap_or_default();
+    VERSION_WORDS.split(' ').any(|it| word.eq_ignore_ascii_case(it.as_bytes()))
 }
 
 fn span_len(bytes: &[u8], accepts: impl Fn(u8) -> bool) -> usize {
