@@ -114,8 +114,8 @@ impl Corrections {
         let mut symbols = self.replaced_objects.values();
         let symbol = symbols.find(|it| !it.starts_with("__main_") && *it != "main")?;
         Some(format!(
-            "both the program and a shared library define `{symbol}`, so the library's file with it \
-             is left out. On Linux, a library with hidden symbols would use its own definition"
+            "both the program and a shared library define `{symbol}`, so the library's file with \
+             it is left out. On Linux, a library with hidden symbols would use its own definition"
         ))
     }
 
