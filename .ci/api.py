@@ -50,8 +50,8 @@ def document(checkout: Path, folder: Path) -> None:
     shutil.rmtree(TARGET / "doc", ignore_errors=True)
     for workspace, packages in (".", "--workspace"), ("tasks", "--package=manyhands-task"):
         # Both checkouts share the dependencies, and modification times do not tell them apart.
-        for fingerprint in TARGET.glob("debug/.fingerprint/manyhands-*"):
-            shutil.rmtree(fingerprint)
+        for package in TARGET.glob("debug/build/manyhands*"):
+            shutil.rmtree(package)
         command = ["cargo", "doc", "--quiet", "--locked", "--lib", "--no-deps", "--all-features"]
         subprocess.run([*command, packages], cwd=checkout / workspace, env=environment, check=True)
     shutil.rmtree(folder, ignore_errors=True)

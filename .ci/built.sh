@@ -38,7 +38,7 @@ browser_inputs() {
 inputs() {
     case $1 in
     browser) browser_inputs ;;
-    tasks) digests tasks | grep -vE '  tasks/wasm/' ;;
+    tasks) digests tasks .ci/rust.sh | grep -vE '  tasks/wasm/' ;;
     esac
 }
 

@@ -67,3 +67,15 @@ conda_environment() {
         "$@" >&2
     echo "$entry"
 }
+
+# Cargo judges our own crates by modification times, which say nothing across checkouts.
+forget_other_checkout() {
+    local checkout
+    # Containers mount different checkouts at one path.
+    checkout="$PWD $(stat -c '%i %W' .)"
+    [ "$(cat "$CARGO_TARGET_DIR/checkout" 2>/dev/null)" != "$checkout" ] || return 0
+    local ours='manyhands|mersenne|dedoppler|fold|kernels|observation'
+    find "$CARGO_TARGET_DIR" -regextype posix-extended -regex ".*/build/($ours)(-[^/]*)?" \
+        -prune -exec rm -rf {} +
+    echo "$checkout" >"$CARGO_TARGET_DIR/checkout"
+}

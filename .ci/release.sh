@@ -42,8 +42,7 @@ SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH CARGO_INCREMENTAL=0
 
 . .ci/apt.sh
-
-add_target() { [ -d "$(rustc --print sysroot)/lib/rustlib/$1" ] || rustup target add "$1"; }
+. .ci/rust.sh
 
 # Exports what a released program reads at compile time. Without a key, the build is a trial.
 name_release() {
@@ -79,7 +78,7 @@ job_linux() {
     name_release
     apt_install binutils help2man rpm xz-utils zstd
     [ "$processor" = x86_64 ] || apt_install qemu-user-static libc6-arm64-cross
-    add_target "$processor-unknown-linux-gnu"
+    add_rust_targets "$processor-unknown-linux-gnu"
     python3 -m venv target/zig
     target/zig/bin/pip install --quiet cargo-zigbuild ziglang
     PATH=$PWD/target/zig/bin:$PATH \
@@ -90,7 +89,7 @@ job_windows() {
     name_release
     apt_install gcc-mingw-w64-x86-64-win32 icoutils librsvg2-bin msitools nsis wixl zip zstd \
         ${SIGN_KEY:+osslsigncode}
-    add_target x86_64-pc-windows-gnu
+    add_rust_targets x86_64-pc-windows-gnu
     deploy/release.sh --only-programs --out "$out" ${trial:+"$trial"} \
         ${SIGN_KEY:+--sign deploy/windows/sign.sh} "$@" windows
 }

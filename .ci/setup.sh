@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # What `.ci/run` and `.ci/full` share: the environment, the tools, and the checks of both tiers.
-# Sourced in the repository's root. Needs Debian 12, root, Rust, Python and micromamba.
+# Sourced in the repository's root. Needs Debian 12, root, rustup, Node.js 26, Python and
+# micromamba.
 
 . .ci/cache.sh
 lock_cache
@@ -30,17 +31,6 @@ venv=$(cache_entry python "$(python3 -VV)" "$(date +%Y-%m)" "${python_packages[@
 conda_packages=(actionlint docker-compose seaweedfs)
 conda=$(cache_entry servers "${conda_packages[@]}")
 
-# Cargo judges our own crates by modification times, which say nothing across checkouts.
-forget_other_checkout() {
-    local checkout
-    # Containers mount different checkouts at one path.
-    checkout="$PWD $(stat -c '%i %W' .)"
-    [ "$(cat "$CARGO_TARGET_DIR/checkout" 2>/dev/null)" != "$checkout" ] || return 0
-    local ours='manyhands|mersenne|dedoppler|fold|kernels|observation'
-    find "$CARGO_TARGET_DIR" -regextype posix-extended -regex ".*/\.fingerprint/($ours)-[^/]*" \
-        -prune -exec rm -rf {} +
-    echo "$checkout" >"$CARGO_TARGET_DIR/checkout"
-}
 forget_other_checkout
 
 make_venv() {
@@ -53,7 +43,6 @@ install_tools() {
         hdf5-tools libboinc-app-dev make meson mypy netcdf-bin nginx-light ninja-build openssl patch
         pebble pgbouncer postgresql python3-aiosmtpd shellcheck systemd unzip wasi-libc wget
         xz-utils {clang,flang,lld,llvm}-22 lib{clang-rt,c++,c++abi}-22-dev-wasm32)
-    command -v npm >/dev/null || packages+=(nodejs npm)
     apt_install "${packages[@]}"
     conda_environment servers "${conda_packages[@]}" >/dev/null
     fill_once "$venv" make_venv "$venv" "${python_packages[@]}"

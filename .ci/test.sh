@@ -60,9 +60,21 @@ cache_keeps_the_latest_entries_that_fit_and_foreign_files() {
     [ -d "$work/cache/notes" ]
 }
 
+another_checkout_does_not_reuse_our_crates() {
+    for checkout in first second; do
+        cargo new --quiet --vcs none --name manyhands-probe "$work/$checkout"
+        echo "fn main() { println!(\"$checkout\"); }" >"$work/$checkout/src/main.rs"
+    done
+    for checkout in first second; do
+        CARGO_TARGET_DIR=$work/target expect 0 "mkdir -p $work/target; cd $work/$checkout
+            forget_other_checkout; cargo run --quiet"
+        grep -qx "$checkout" "$work/output"
+    done
+}
+
 runner_keeps_the_status_and_ends_a_hung_test_with_its_children() {
-    mkdir "$work/deps"
-    rustc --test -o "$work/deps/tests" - <<'RUST'
+    cargo new --quiet --vcs none --lib "$work/tests"
+    cat >"$work/tests/src/lib.rs" <<'RUST'
 #[test] fn passes() {}
 #[test] fn fails() { panic!() }
 #[test] fn hangs() {
@@ -74,7 +86,11 @@ runner_keeps_the_status_and_ends_a_hung_test_with_its_children() {
     std::process::Command::new("flock").args([lock, "true"]).spawn().unwrap();
 }
 RUST
-    local run='.cargo/runner.sh "$work/deps/tests"'
+    # The runner recognises tests by their path, which Cargo chooses.
+    local run
+    run=$(RUSTC_WORKSPACE_WRAPPER='' cargo test --no-run --color never --target-dir "$work/target" \
+        --manifest-path "$work/tests/Cargo.toml" 2>&1 | sed -n 's/^ *Executable .*(\(.*\))$/\1/p')
+    run=".cargo/runner.sh $run"
     expect 0 "$run passes"
     grep -q '^test passes ... ok' "$work/output"
     expect 101 "$run fails"

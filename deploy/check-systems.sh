@@ -4,14 +4,15 @@
 #   deploy/check-systems.sh [TARGET...]        default: Windows and macOS
 #
 # worker/browser/build.sh lints the browser runtime while it builds it.
-# Needs micromamba, or `rustup target add TARGET`.
+# rustup installs missing targets.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-. .ci/cache.sh
 . .ci/rust.sh
 
 [ $# -gt 0 ] || set -- x86_64-pc-windows-msvc aarch64-apple-darwin
-use_cross_rust "$@"
+add_rust_targets "$@"
+# `cargo clippy` sets these itself.
+unset RUSTC_WORKSPACE_WRAPPER CLIPPY_ARGS
 folder=${CARGO_TARGET_DIR:-$PWD/target}/systems
 
 # Build scripts compile C for the target. Nothing is linked, so they get a compiler that does

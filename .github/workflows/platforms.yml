@@ -77,7 +77,7 @@ jobs:
   installers:
     runs-on: ubuntu-latest
     timeout-minutes: 120
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/prepare

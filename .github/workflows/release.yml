@@ -19,7 +19,7 @@ jobs:
   check:
     runs-on: ubuntu-latest
     timeout-minutes: 20
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/prepare
@@ -41,7 +41,7 @@ jobs:
         job: [x86_64-linux, aarch64-linux, sysroot, compiler]
     runs-on: ubuntu-latest
     timeout-minutes: 120
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/prepare
@@ -59,7 +59,7 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { runner: ubuntu-24.04-arm, container: "rust:1.95-bookworm" }
+          - { runner: ubuntu-24.04-arm, container: "rust:1.100-bookworm" }
           - { runner: macos-latest, container: "" }
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 60

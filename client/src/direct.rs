@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _};
 use manyhands_core::base::digest::Digest;
+use manyhands_net::internal::crypto_provider;
 use manyhands_net::link;
 use manyhands_proto::v1;
 use manyhands_proto::v1::transfers_client::TransfersClient;
@@ -30,7 +31,7 @@ pub(crate) type Transfers = TransfersClient<link::Channel>;
 
 fn client_builder() -> ClientBuilder {
     // Another part of this process may have installed the crypto provider already.
-    drop(rustls::crypto::ring::default_provider().install_default());
+    drop(crypto_provider().install_default());
     Client::builder().connect_timeout(CONNECT_TIMEOUT).redirect(redirect::Policy::none())
 }
 

@@ -8,7 +8,7 @@
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use libmimalloc_sys::mi_is_in_heap_region;
+use libmimalloc_sys::mi_any_heap_contains;
 use mimalloc::MiMalloc;
 
 static IS_COORDINATOR: AtomicBool = AtomicBool::new(false);
@@ -28,7 +28,7 @@ fn has_switched() -> bool {
 }
 
 // SAFETY: every call is forwarded unchanged to one of the two allocators, and a block always
-// returns to the allocator that created it. `mi_is_in_heap_region` accepts any pointer.
+// returns to the allocator that created it. `mi_any_heap_contains` accepts any pointer.
 #[expect(unsafe_code, reason = "`GlobalAlloc` is an unsafe trait")]
 unsafe impl GlobalAlloc for Allocator {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
@@ -43,7 +43,7 @@ unsafe impl GlobalAlloc for Allocator {
 
     unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
         unsafe {
-            if has_switched() && mi_is_in_heap_region(block.cast()) {
+            if has_switched() && mi_any_heap_contains(block.cast()) {
                 MiMalloc.dealloc(block, layout);
             } else {
                 System.dealloc(block, layout);
@@ -53,7 +53,7 @@ unsafe impl GlobalAlloc for Allocator {
 
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, bytes: usize) -> *mut u8 {
         unsafe {
-            if has_switched() && mi_is_in_heap_region(block.cast()) {
+            if has_switched() && mi_any_heap_contains(block.cast()) {
                 MiMalloc.realloc(block, layout, bytes)
             } else {
                 System.realloc(block, layout, bytes)

@@ -25,5 +25,5 @@ use manyhands_proto::version::unknown_call;
 
 const _: () = {
     let _ = (Identity::generate, Identity::load, Identity::load_or_create);
-    let _ = (CoordinatorsFileError::Read, |channel: Channel| login(channel));
+    let _items = (CoordinatorsFileError::Read, |channel: Channel| login(channel));
 };

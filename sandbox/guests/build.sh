@@ -1,7 +1,6 @@
 #!/bin/sh
 # Rebuilds the guest programs of the tests.
-# Needs clang with a WASI libc, and a Rust toolchain for wasm32-wasip1: either rustup with that
-# target (rustup target add wasm32-wasip1), or Debian's rustc-web, cargo-web and rust-web-src.
+# Needs clang with a WASI libc, and `rustup target add wasm32-wasip1`.
 set -eu
 cd "$(dirname "$0")"
 CLANG=${CLANG:-clang-22}
@@ -24,7 +23,7 @@ cp tour.rs "$folder/src/main.rs"
 cat >"$folder/Cargo.toml" <<TOML
 [package]
 name = "tour"
-edition = "2021"
+edition = "2024"
 [profile.release]
 opt-level = "s"
 lto = true
@@ -37,18 +36,7 @@ remap=--remap-path-prefix=$folder=.
 for crates in "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*; do
   remap="$remap --remap-path-prefix=$crates=/crates"
 done
-if rustup target list --installed 2>/dev/null | grep -q '^wasm32-wasip1$'; then
-  RUSTFLAGS="-C target-feature=+simd128 $remap" \
-    cargo build --release --target wasm32-wasip1
-else
-  printf '#!/bin/sh\nexec %s "$@" --target=wasm32-wasi\n' "$CLANG" >linker
-  chmod +x linker
-  RUSTC_BOOTSTRAP=1 RUSTC=${RUSTC_WEB:-/usr/bin/rustc} \
-    CARGO_TARGET_WASM32_WASIP1_LINKER="$folder/linker" \
-    RUSTFLAGS="-C link-self-contained=no -C linker-flavor=gcc -C target-feature=+simd128 $remap" \
-    "${CARGO_WEB:-/usr/bin/cargo}" build --release --target wasm32-wasip1 \
-    -Z build-std=std,panic_abort
-fi
+RUSTFLAGS="-C target-feature=+simd128 $remap" cargo build --release --target wasm32-wasip1
 cd - >/dev/null
 cp "$folder/target/wasm32-wasip1/release/tour.wasm" tour-rust.wasm
 ../../deploy/packages/notices.py test-guests >licences.txt

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the browser runtime. Needs clang for zstd, and micromamba or the target (see .ci/rust.sh).
+# Builds the browser runtime. Needs clang for zstd. rustup installs the target if it is missing.
 #
 #   build.sh               a quick build for the tests, linted by Clippy; prints its path
 #   build.sh --release     the optimised, reproducible build; prints its path
@@ -9,7 +9,6 @@
 # Only --update changes the checkout. README.md says when to use it.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-. .ci/cache.sh
 . .ci/rust.sh
 
 target=wasm32-unknown-unknown
@@ -17,7 +16,7 @@ folder=$(realpath -m "${CARGO_TARGET_DIR:-target}/wasm")
 web=worker/browser/web
 
 use_toolchain() {
-    use_cross_rust "$target"
+    add_rust_targets "$target"
     CC_wasm32_unknown_unknown=$(command -v clang-22 || command -v clang) ||
         { echo "$0: clang is not installed" >&2 && exit 2; }
     AR_wasm32_unknown_unknown=$(command -v llvm-ar-22 || command -v llvm-ar) ||
@@ -44,6 +43,7 @@ build_for_tests() {
 }
 
 build_release() {
+    use_pinned_rust
     use_toolchain
     # The runtime must not contain paths of this machine.
     export RUSTFLAGS="--remap-path-prefix=$PWD=. --remap-path-prefix=$folder=target"

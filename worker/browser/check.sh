@@ -6,7 +6,7 @@
 #   check.sh --short                    without the long tests, with the quick build
 #   check.sh ARGUMENTS OF NODE --test   these tests, with the quick build
 #
-# Needs node, npm, chromium, firefox-esr, nginx, openssl, clang-22 with wasi-libc, what build.sh
+# Needs Node.js 26, chromium, firefox-esr, nginx, openssl, clang-22 with wasi-libc, what build.sh
 # needs, and the binaries that `cargo test --workspace` builds. Set MANYHANDS and TWIN to use other
 # binaries, WORKER for a native worker of another release, and RUNTIME for a runtime that is already
 # built. If MANYHANDS_RUNTIMES is set, a Python call is tested too.
@@ -29,7 +29,8 @@ cd "$target/browser"
 rm -rf web tests
 cp -r "$here"/{web,tests,package.json,eslint.config.js} .
 if ! cmp -s package.json node_modules/.installed; then
-    npm install --silent --no-package-lock --no-audit --no-fund --ignore-scripts
+    npm install --loglevel error --engine-strict --no-package-lock --no-audit --no-fund \
+        --ignore-scripts
     cp package.json node_modules/.installed
 fi
 node_modules/.bin/eslint .

@@ -8,6 +8,9 @@ runs:
       with:
         micromamba-binary-path: /usr/local/bin/micromamba
         init-shell: none
+    - uses: actions/setup-node@v4
+      with:
+        node-version: 26
     - shell: bash
       run: |
         git config --global --add safe.directory "$PWD"

@@ -10,8 +10,8 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::{fs, thread};
 
+use manyhands_net::internal::crypto_provider;
 use manyhands_test_support::release::{Release, VERSION, as_user, file_names};
-use rustls::crypto::ring::default_provider;
 use rustls::pki_types::PrivatePkcs8KeyDer;
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
 
@@ -167,7 +167,7 @@ fn updater_uses_the_proxy_of_the_settings_and_the_systems_authorities() {
     let identity = rcgen::generate_simple_self_signed(["releases.invalid".to_owned()]).unwrap();
     fs::write(grid.path("authority.pem"), identity.cert.pem()).unwrap();
     let key = PrivatePkcs8KeyDer::from(identity.signing_key.serialize_der());
-    let tls = ServerConfig::builder_with_provider(Arc::new(default_provider()));
+    let tls = ServerConfig::builder_with_provider(Arc::new(crypto_provider()));
     let tls = tls.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
     let tls =
         Arc::new(tls.with_single_cert(vec![identity.cert.der().clone()], key.into()).unwrap());

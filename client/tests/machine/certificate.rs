@@ -5,6 +5,7 @@ use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 
+use manyhands_net::internal::crypto_provider;
 use serde_json::json;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 
@@ -23,7 +24,7 @@ impl Drop for Pebble {
 /// Fetches a page over HTTPS, trusting only the certificate `root`.
 fn get(address: &str, root: &str) -> Result<String, ureq::Error> {
     let tls = TlsConfig::builder()
-        .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))
+        .unversioned_rustls_crypto_provider(Arc::new(crypto_provider()))
         .root_certs(RootCerts::new_with_certs(&[Certificate::from_pem(root.as_bytes())?]));
     let agent =
         ureq::Agent::config_builder().proxy(None).tls_config(tls.build()).build().new_agent();

@@ -6,6 +6,7 @@ use std::net::TcpStream;
 use std::process::Command;
 use std::sync::Arc;
 
+use manyhands_net::internal::crypto_provider;
 use manyhands_test_support::campaign_size;
 use ureq::Agent;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
@@ -72,7 +73,7 @@ fn start() -> Result<(Grid, Process, Visitor), String> {
     grid.wait_until(|_| TcpStream::connect(outer).is_ok());
 
     let tls = TlsConfig::builder()
-        .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))
+        .unversioned_rustls_crypto_provider(Arc::new(crypto_provider()))
         .root_certs(RootCerts::from([Certificate::from_der(identity.cert.der()).to_owned()]));
     let agent = Agent::config_builder().proxy(None).max_redirects(0).tls_config(tls.build());
     let agent = agent.build().new_agent();

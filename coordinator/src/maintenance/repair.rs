@@ -43,7 +43,7 @@ const LOGGED_MAX: usize = 100;
 pub(crate) async fn run(shared: Arc<Shared>) {
     let (mut next_scan_at, mut last) = (Instant::now(), None);
     shared.blobs.request_scan();
-    for round in 0.. {
+    for round in 0..=u64::MAX {
         if Instant::now() >= next_scan_at && is_scan_requested(&shared) {
             let started_at = Instant::now();
             let is_success = scan(&shared).await;

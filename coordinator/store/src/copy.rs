@@ -108,7 +108,7 @@ pub fn check_database(
     is_cancelled: impl FnMut() -> bool + Send + 'static,
 ) -> Result<(), OpenError> {
     let failed = |error| open::failed(path, error);
-    let connection = open::read_only(path).map_err(failed)?;
+    let mut connection = open::read_only(path).map_err(failed)?;
     connection.progress_handler(CANCEL_STEPS, Some(is_cancelled)).map_err(failed)?;
     open::check_thoroughly(&connection, path)
 }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use manyhands_core::internal::expand_home;
+use manyhands_net::internal::crypto_provider;
 use manyhands_net::link::Proxy;
 use manyhands_os::advice;
 use ureq::config::ConfigBuilder;
@@ -112,7 +113,7 @@ fn tls() -> TlsConfig {
     let system = rustls_native_certs::load_native_certs().certs;
     let system: Vec<_> = system.iter().map(|der| Certificate::from_der(der).to_owned()).collect();
     let roots = if system.is_empty() { RootCerts::WebPki } else { RootCerts::from(system) };
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(crypto_provider());
     TlsConfig::builder().unversioned_rustls_crypto_provider(provider).root_certs(roots).build()
 }
 

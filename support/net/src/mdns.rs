@@ -177,7 +177,7 @@ fn lan_host(
     let mut addresses: Vec<_> = ips.filter(routable).map(|ip| SocketAddr::new(ip, port)).collect();
     addresses.sort_unstable();
     let is_reachable = port > 0 && !addresses.is_empty();
-    Some(LanHost { key: key.parse().ok()?, role, addresses }).filter(|_| is_reachable)
+    is_reachable.then_some(LanHost { key: key.parse().ok()?, role, addresses })
 }
 
 /// The mDNS thread, which is shut down on drop.

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use minisign::KeyPair;
+use minisign::{KeyAlgorithm, KeyPair};
 
 use crate::key::Key;
 use crate::list::Sha256;
@@ -23,7 +23,7 @@ pub(crate) struct Signer(KeyPair);
 
 impl Signer {
     pub(crate) fn new() -> Self {
-        Self(KeyPair::generate_unencrypted_keypair().unwrap())
+        Self(KeyPair::generate_unencrypted_keypair(KeyAlgorithm::Ed25519).unwrap())
     }
 
     pub(crate) fn key(&self) -> Key {

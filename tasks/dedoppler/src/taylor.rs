@@ -63,7 +63,6 @@ mod tests {
     use super::*;
 
     #[test]
-    #[expect(clippy::float_cmp, reason = "small whole numbers are exact")]
     fn tree_matches_direct_sums() {
         let (rows, channels) = (16, 37);
         let cells: Vec<f32> = (0..rows * channels).map(|i| (i * 31 % 101) as f32).collect();

@@ -80,7 +80,6 @@ impl<P: StepProgram> Driver<P> {
 /// Runs a step program natively to completion. Call it from `main` to test without a grid.
 ///
 /// Inputs are read from `./in` and outputs written to `./out`.
-#[must_use]
 pub fn run<P: StepProgram>() -> ExitCode {
     let driver = Driver::<P>::new();
     loop {

@@ -11,14 +11,14 @@ mod host {
     #[expect(unsafe_code, reason = "a libc function can only be declared in an extern block")]
     // SAFETY: the signature is that of POSIX.
     unsafe extern "C" {
-        fn write(descriptor: i32, bytes: *const u8, count: usize) -> isize;
+        fn write(descriptor: i32, bytes: *const std::ffi::c_void, count: usize) -> isize;
     }
 
     #[expect(unsafe_code, reason = "the standard library cannot write to a closed descriptor")]
     pub(super) fn offer(picture: impl FnOnce() -> Vec<u8>) {
         let bytes = picture();
         // SAFETY: the pointer and the length describe `bytes`, which the call only reads.
-        unsafe { write(DESCRIPTOR, bytes.as_ptr(), bytes.len()) };
+        unsafe { write(DESCRIPTOR, bytes.as_ptr().cast(), bytes.len()) };
     }
 }
 

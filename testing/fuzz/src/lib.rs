@@ -296,7 +296,9 @@ fn fortran(text: &str) {
 pub fn image(bytes: &[u8]) {
     let mut tar = bytes.to_vec();
     // Otherwise almost every mutation would fail at a header's checksum.
-    for header in tar.chunks_exact_mut(512).filter(|block| block[257..262] == *b"ustar") {
+    for header in
+        tar.as_chunks_mut::<512>().0.iter_mut().filter(|block| block[257..262] == *b"ustar")
+    {
         header[148..156].fill(b' ');
         let sum: u32 = header.iter().map(|byte| u32::from(*byte)).sum();
         header[148..155].copy_from_slice(format!("{sum:06o}\0").as_bytes());

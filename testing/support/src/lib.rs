@@ -37,7 +37,7 @@ pub fn campaign_size<T>(short: T, full: T) -> T {
 
 /// The path of a program of the workspace that Cargo has built for this test or benchmark.
 pub fn program(name: &str) -> std::path::PathBuf {
-    // Tests are in the folder `deps`, beside the programs.
-    let built = || std::env::current_exe().unwrap().ancestors().nth(2).unwrap().join(name);
+    // Tests are in `build/PACKAGE/HASH/out`, below the programs' folder.
+    let built = || std::env::current_exe().unwrap().ancestors().nth(5).unwrap().join(name);
     std::env::var_os(format!("CARGO_BIN_EXE_{name}")).map_or_else(built, Into::into)
 }

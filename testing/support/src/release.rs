@@ -6,7 +6,7 @@ use std::io::Cursor;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
-use minisign::KeyPair;
+use minisign::{KeyAlgorithm, KeyPair};
 use sha2::{Digest as _, Sha256};
 
 use crate::grid::Grid;
@@ -24,7 +24,7 @@ pub struct Release {
 impl Release {
     pub fn new(folder: PathBuf) -> Self {
         fs::create_dir(&folder).unwrap();
-        Self { folder, pair: KeyPair::generate_unencrypted_keypair().unwrap() }
+        Self { folder, pair: KeyPair::generate_unencrypted_keypair(KeyAlgorithm::Ed25519).unwrap() }
     }
 
     pub fn key(&self) -> String {

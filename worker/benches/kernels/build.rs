@@ -27,9 +27,7 @@ pub(super) fn build_all() -> Result<NativeBuilds, Failure> {
 }
 
 fn build_native(name: &str, flags: &str) -> Result<PathBuf, Failure> {
-    // The benchmark executable is in `target/release/deps`.
-    let executable = env::current_exe()?;
-    let target = executable.ancestors().nth(3).ok_or("cannot find the target folder")?.join(name);
+    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
     let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let mut command = Command::new(cargo);
     command.args(["build", "--release", "--locked", "--bins"]);

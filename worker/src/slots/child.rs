@@ -36,7 +36,6 @@ const PROGRAMS_MAX: usize = 4;
 const INLINE_BYTES_MAX: u64 = 1 << 20;
 
 /// The entry point of a slot process. Runs until standard input closes.
-#[must_use]
 pub fn slot_main() -> ExitCode {
     if let Some(exit_code) = native::run_init() {
         return exit_code;

@@ -82,7 +82,7 @@ impl Job {
         let sizes = output.file_infos.iter().map(|it| number(it, "max_nbytes").transpose());
         let outputs = sizes.flatten().sum::<Result<f64, _>>()?;
         // Standard output counts as an output too.
-        let outputs = Some(outputs + MIB).filter(|_| outputs > 0.0);
+        let outputs = (outputs > 0.0).then_some(outputs + MIB);
         let disk = get("rsc_disk_bound")?.into_iter().chain(outputs).reduce(f64::max);
         let (quorum, replicas) = (get("min_quorum")?, get("max_total_results")?);
         let memory = get("rsc_memory_bound")?.map(|it| it / MIB + STACK_MIB);

@@ -45,7 +45,7 @@ impl Template {
                 }
                 continue;
             };
-            let name = String::from_utf8_lossy(tag.name().as_ref()).into_owned();
+            let name = tag.name().as_ref().to_owned();
             let has_content = matches!(event, Event::Start(_));
             has_body |= name == body;
             match name.as_str() {
@@ -55,7 +55,7 @@ impl Template {
                 _ => {
                     let content = has_content.then(|| reader.read_text(tag.name())).transpose();
                     let content = content.map_err(|it| at(reader.error_position(), &it))?;
-                    let value = content.map(|it| text_of(&String::from_utf8_lossy(&it)));
+                    let value = content.map(|it| text_of(&it));
                     template.fields(open.last()).insert(name, value.unwrap_or_default());
                     continue;
                 }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
+const SEPARATORS: [u8; 4] = *b",;\t|";
 
 /// The header must be among this many non-empty lines.
 const SEARCH_LINES_MAX: usize = 100;

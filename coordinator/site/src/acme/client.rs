@@ -10,6 +10,7 @@ use bytes::Bytes;
 use futures_util::TryFutureExt as _;
 use futures_util::future::BoxFuture;
 use instant_acme::{BodyWrapper, BytesResponse, Error, HttpClient};
+use manyhands_net::internal::crypto_provider;
 use ureq::Agent;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 
@@ -21,7 +22,7 @@ pub(super) struct AcmeClient(Agent);
 impl AcmeClient {
     /// Trusts only `root` if it is given, and the usual web PKI roots otherwise.
     pub(super) fn new(root: Option<&Path>) -> Result<Self, ureq::Error> {
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = Arc::new(crypto_provider());
         let mut tls = TlsConfig::builder().unversioned_rustls_crypto_provider(provider);
         if let Some(root) = root {
             let pem = fs::read(root)

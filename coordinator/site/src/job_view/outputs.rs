@@ -71,7 +71,7 @@ pub(crate) fn large(view: View<'_>, outputs: &[ShownOutput]) -> Markup {
 fn table(view: View<'_>, output: &ShownOutput, text: &str) -> Option<Markup> {
     let header = text.lines().find(|line| !line.trim().is_empty() && !line.starts_with('#'))?;
     let count = |separator: &u8| header.bytes().filter(|it| it == separator).count();
-    let separator = [b';', b'\t', b','].into_iter().max_by_key(count)?;
+    let separator = b";\t,".iter().copied().max_by_key(count)?;
     let mut reader = csv::ReaderBuilder::new();
     reader.delimiter(separator).has_headers(false).flexible(true).comment(Some(b'#'));
     let records = reader.from_reader(text.as_bytes()).into_records().map_while(Result::ok);

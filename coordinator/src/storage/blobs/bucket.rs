@@ -9,6 +9,7 @@ use std::time::Duration;
 use std::{fmt, io};
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use manyhands_net::internal::crypto_provider;
 use manyhands_store::postgres::block_on;
 use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey as Key};
 use object_store::path::Path;
@@ -72,7 +73,7 @@ impl Bucket {
     /// A client with the settings of the `AWS_` environment variables. It sends nothing yet.
     pub(super) fn new(url: &BucketUrl) -> Result<Self> {
         // Another part of this process may have installed the crypto provider already.
-        drop(rustls::crypto::ring::default_provider().install_default());
+        drop(crypto_provider().install_default());
         let mut builder = AmazonS3Builder::from_env().with_bucket_name(&url.name);
         // Without any of these, the client would silently query EC2's metadata service.
         let sources = [

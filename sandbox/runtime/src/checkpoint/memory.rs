@@ -31,7 +31,7 @@ pub(crate) fn encode<W: Write>(encoder: &mut Encoder<W>, memory: &[u8]) -> io::R
 
 /// Counts the leading blocks that satisfy `predicate`. A page is a whole number of blocks.
 fn count_blocks_while(memory: &[u8], predicate: impl Fn(&[u8]) -> bool) -> usize {
-    memory.chunks_exact(BLOCK_BYTES).take_while(|block| predicate(block)).count()
+    memory.as_chunks::<BLOCK_BYTES>().0.iter().take_while(|block| predicate(*block)).count()
 }
 
 /// Decodes the runs into a memory that already has the encoded size.
@@ -59,8 +59,8 @@ pub(crate) fn decode_runs<R: Read>(
 
 /// Zeroes memory without dirtying the blocks that are already zero.
 fn zero_fill(memory: &mut [u8]) {
-    for block in memory.chunks_exact_mut(BLOCK_BYTES) {
-        if block != ZEROS {
+    for block in memory.as_chunks_mut::<BLOCK_BYTES>().0 {
+        if *block != ZEROS {
             block.fill(0);
         }
     }

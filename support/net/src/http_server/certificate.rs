@@ -5,12 +5,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use rustls::ServerConfig;
-use rustls::crypto::ring::default_provider;
 use rustls::pki_types::pem::{self, PemObject as _};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 use tokio_rustls::TlsAcceptor;
+
+use crate::internal::crypto_provider;
 
 /// How often the files are reloaded. Certificates are normally renewed weeks before they expire.
 const RELOAD_INTERVAL: Duration = Duration::from_secs(3_600);
@@ -71,7 +72,7 @@ impl Certificate {
     pub fn new(chain: &Path, key: &Path) -> Result<Self, CertificateError> {
         let state = State { read_at: Instant::now(), current: None, acme_challenge: None }.into();
         let resolver = Arc::new(Resolver { chain: chain.to_owned(), key: key.to_owned(), state });
-        let mut config = ServerConfig::builder_with_provider(Arc::new(default_provider()))
+        let mut config = ServerConfig::builder_with_provider(Arc::new(crypto_provider()))
             .with_safe_default_protocol_versions()
             .map_err(|source| resolver.pair_error(source))?
             .with_no_client_auth()
@@ -133,7 +134,7 @@ impl Resolver {
             .and_then(Iterator::collect::<Result<Vec<_>, _>>)
             .map_err(file_error(&self.chain))?;
         let key = PrivateKeyDer::from_pem_file(&self.key).map_err(file_error(&self.key))?;
-        let pair = CertifiedKey::from_der(chain, key, &default_provider());
+        let pair = CertifiedKey::from_der(chain, key, &crypto_provider());
         pair.map(Arc::new).map_err(|source| self.pair_error(source))
     }
 

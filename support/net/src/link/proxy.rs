@@ -56,7 +56,8 @@ impl Proxy {
     /// the first connection.
     pub fn apply(&self) {
         let exclusions = ["NO_PROXY", "no_proxy"].iter().find_map(|name| std::env::var(name).ok());
-        let matcher = Matcher::builder().https(&*self.0).no(exclusions.unwrap_or_default()).build();
+        let matcher =
+            Matcher::builder().https(&*self.0).no(exclusions.unwrap_or_default()).build_lossy();
         if PROXIES.set(matcher).is_err() {
             tracing::warn!(
                 "bug in Manyhands: the proxy setting was applied too late and has no effect"
@@ -85,7 +86,7 @@ impl FromStr for Proxy {
             return Err(ProxyError::Path);
         }
         let target = Uri::from_static("https://a/");
-        let matcher = Matcher::builder().https(text).build();
+        let matcher = Matcher::builder().https(text).build_lossy();
         matcher.intercept(&target).map(|_proxy| Self(text.to_owned())).ok_or(ProxyError::Unknown)
     }
 }
@@ -173,7 +174,7 @@ mod tests {
 
     /// Opens a tunnel to a fixed address through `proxy`.
     async fn open_tunnel(proxy: &str) -> Result<TcpStream, String> {
-        let matcher = Matcher::builder().https(proxy).build();
+        let matcher = Matcher::builder().https(proxy).build_lossy();
         let proxy = matcher.intercept(&Uri::from_static("https://a/")).unwrap();
         tunnel(&proxy, &"grid.example.org:7654".parse().unwrap()).await
     }

@@ -27,6 +27,7 @@ use rustls::{
 };
 
 use super::certificate;
+use crate::internal::crypto_provider;
 
 /// The only supported ALPN protocol.
 pub(super) const ALPN_HTTP2: &[u8] = b"h2";
@@ -65,7 +66,7 @@ impl ServerTls {
 /// # Errors
 /// If rustls rejects the key or its own defaults. No valid identity is known to cause this.
 pub fn server_config(identity: &Identity) -> Result<ServerTls, Error> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(crypto_provider());
     let raw = AlwaysResolvesServerRawPublicKeys::new(certified_key(identity, &provider)?);
     let leaf = certificate::self_signed(identity, &pkcs8(identity))?;
     let secret = provider.key_provider.load_private_key(pkcs8(identity).into())?;
@@ -97,7 +98,7 @@ pub(super) fn client_config(
     identity: &Identity,
     pinned: PublicKey,
 ) -> Result<Arc<ClientConfig>, Error> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(crypto_provider());
     let key = certified_key(identity, &provider)?;
     let mut config = ClientConfig::builder_with_provider(Arc::clone(&provider))
         .with_protocol_versions(&[&TLS13])?

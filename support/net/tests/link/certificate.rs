@@ -4,10 +4,10 @@ use std::io;
 use std::sync::Arc;
 
 use manyhands_identity::{Identity, PublicKey};
+use manyhands_net::internal::crypto_provider;
 use manyhands_net::link::{Bounds, Proof};
 use rcgen::{CertificateParams, KeyPair, PKCS_ECDSA_P256_SHA256, PKCS_ED25519};
 use rustls::AlertDescription;
-use rustls::crypto::ring;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::version::TLS13;
@@ -40,7 +40,7 @@ async fn handshake(
     let (addr, mut incoming) = listen(&server(), Bounds::default()).await;
     let verifier = Arc::new(AcceptAny::default());
     let secret = PrivateKeyDer::try_from(secret.serialize_der()).unwrap();
-    let secret = ring::default_provider().key_provider.load_private_key(secret).unwrap();
+    let secret = crypto_provider().key_provider.load_private_key(secret).unwrap();
     let resolver = SingleCertAndKey::from(CertifiedKey::new(vec![presented], secret));
     let config = config(&TLS13, Arc::clone(&verifier), Some(Arc::new(resolver)));
     let result = tokio::select! {

@@ -4,9 +4,9 @@ use std::io;
 use std::sync::Arc;
 
 use manyhands_identity::Identity;
+use manyhands_net::internal::crypto_provider;
 use manyhands_net::link::{Bounds, Proof};
 use rustls::client::{AlwaysResolvesClientRawPublicKeys, ResolvesClientCert};
-use rustls::crypto::ring;
 use rustls::pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer};
 use rustls::sign::CertifiedKey;
 use rustls::{AlertDescription, ClientConfig, SignatureScheme, SupportedProtocolVersion, version};
@@ -51,7 +51,7 @@ impl ResolvesClientCert for NoKeyResolver {
 /// Presents the key `presented`, but signs with the secret key derived from `seed`.
 fn key_resolver(presented: [u8; 32], seed: [u8; 32]) -> Option<Arc<dyn ResolvesClientCert>> {
     let secret = PrivateKeyDer::from(PrivatePkcs8KeyDer::from([PKCS8_PREFIX, &seed].concat()));
-    let secret = ring::default_provider().key_provider.load_private_key(secret).unwrap();
+    let secret = crypto_provider().key_provider.load_private_key(secret).unwrap();
     let key = CertifiedKey::new(vec![[SPKI_PREFIX, &presented].concat().into()], secret);
     Some(Arc::new(AlwaysResolvesClientRawPublicKeys::new(Arc::new(key))))
 }

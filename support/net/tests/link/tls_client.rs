@@ -5,10 +5,11 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 
 use manyhands_identity::Identity;
+use manyhands_net::internal::crypto_provider;
 use manyhands_net::link::{self, Bounds, Incoming};
 use rustls::client::ResolvesClientCert;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{ring, verify_tls13_signature};
+use rustls::crypto::verify_tls13_signature;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{
     AlertDescription, ClientConfig, DigitallySignedStruct, Error, SignatureScheme,
@@ -56,12 +57,12 @@ impl ServerCertVerifier for AcceptAny {
         if self.raw_keys {
             return Ok(HandshakeSignatureValid::assertion());
         }
-        let schemes = ring::default_provider().signature_verification_algorithms;
+        let schemes = crypto_provider().signature_verification_algorithms;
         verify_tls13_signature(message, certificate, signature, &schemes)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        ring::default_provider().signature_verification_algorithms.supported_schemes()
+        crypto_provider().signature_verification_algorithms.supported_schemes()
     }
 
     fn requires_raw_public_keys(&self) -> bool {
@@ -74,7 +75,7 @@ pub(crate) fn config(
     verifier: Arc<AcceptAny>,
     key: Option<Arc<dyn ResolvesClientCert>>,
 ) -> ClientConfig {
-    let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let config = ClientConfig::builder_with_provider(Arc::new(crypto_provider()))
         .with_protocol_versions(&[version])
         .unwrap()
         .dangerous()

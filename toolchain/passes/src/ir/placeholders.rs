@@ -115,7 +115,7 @@ fn redirect_with(ir: &str, is_unchecked: fn(&Signature<'_>) -> bool) -> String {
 
 fn scalar_call(line: &str) -> Option<Signature<'_>> {
     let is_call = line.starts_with("  ") && (line.contains(" call ") || line.contains(" invoke "));
-    let call = Some(line).filter(|_| is_call).and_then(Signature::find)?;
+    let call = is_call.then_some(line).and_then(Signature::find)?;
     let is_plain = !call.head.contains('"') && !call.name.starts_with("@llvm.");
     (is_plain && is_scalar(&call)).then_some(call)
 }

@@ -82,8 +82,8 @@ pub(super) fn calls(ir: &str) -> Vec<Reference> {
         let (head, rest) = str::split_once(line, " = call ")?.1.split_once(" @")?;
         let (name, ty) = (rest.split_once("_(")?.0, head.rsplit(' ').next()?);
         let is_right = EXTERNALS.iter().any(|it| matches_any(it.0, name) && matches_any(it.2, ty));
-        Some((rest.split_once("!dbg ")?.1.split(',').next()?, name))
-            .filter(|_| is_known(name) && !is_right)
+        let location = rest.split_once("!dbg ")?.1.split(',').next()?;
+        (is_known(name) && !is_right).then_some((location, name))
     };
     let names: BTreeMap<&str, &str> = ir.lines().filter_map(call).collect();
     let reference = |line: &str| {
@@ -149,7 +149,7 @@ fn last_call(text: &str, name: &str) -> Option<(usize, usize, usize)> {
         let is_operand = !before.ends_with(is_name)
             && !before.trim_end().ends_with('%')
             && !before.trim().is_empty();
-        Some((start, open, open + outermost(arguments, ',').pop()?)).filter(|_| is_operand)
+        is_operand.then_some((start, open, open + outermost(arguments, ',').pop()?))
     })
 }
 

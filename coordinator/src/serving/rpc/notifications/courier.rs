@@ -6,6 +6,7 @@ use std::time::Duration;
 use lettre::message::header::{ContentType, HeaderName, HeaderValue};
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::{Address, AsyncSmtpTransport, AsyncTransport as _, Message, Tokio1Executor};
+use manyhands_net::internal::crypto_provider;
 use reqwest::header::CONTENT_TYPE;
 use reqwest::{Client, Url, redirect};
 
@@ -26,7 +27,7 @@ pub(super) async fn send(
     lines: &[String],
 ) -> Result<(), String> {
     // Another part of this process may have installed the crypto provider already.
-    drop(rustls::crypto::ring::default_provider().install_default());
+    drop(crypto_provider().install_default());
     let destination = policy.destination(destination)?;
     let sending = async {
         match destination {
