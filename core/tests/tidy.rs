@@ -41,6 +41,7 @@ const CORE_DEPENDENCIES: &[&str] = &[
     "quote",
     "rand_chacha",
     "rand_core",
+    "rustversion",
     "shlex",
     "syn",
     "thiserror",

@@ -44,11 +44,11 @@ const PROFILE_2_DIGESTS: [(&[u8], &str); 6] = [
     ),
     (
         include_bytes!("../../../../tasks/wasm/dedoppler.wasm"),
-        "4a88b55906de2e1b2943f83c520ebe1627eede3c27764d839cf7dda1ef818f87",
+        "ed2c65982100f869884d81cd59851c415e7318a41a12571ccdcdb7c489d09de8",
     ),
     (
         include_bytes!("../../../../tasks/wasm/lennard-jones.wasm"),
-        "1302dd3e46ec230425ab658d595161c8f32e5bed3919fed6209875f613ad6556",
+        "de88b3cee6f0f2175ef73d1f68f3a520429aa11200541732148c9ae4c028ac64",
     ),
 ];
 

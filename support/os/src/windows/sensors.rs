@@ -154,7 +154,7 @@ pub fn is_metered() -> Option<bool> {
     let succeeded = unsafe { (*GET_HINT)?(&raw mut hint) } == 0
         && hint.ConnectivityCost != NetworkConnectivityCostHintUnknown;
     let is_unmetered = hint.ConnectivityCost == NetworkConnectivityCostHintUnrestricted;
-    succeeded.then_some(!is_unmetered || hint.Roaming || hint.OverDataLimit)
+    succeeded.then_some(!is_unmetered || hint.Roaming != 0 || hint.OverDataLimit != 0)
 }
 
 /// Total busy time of all cores since boot.
