@@ -377,6 +377,7 @@ impl Check {
         };
         let mut sampler = Sampler {
             job: &job.manifest,
+            module: original.as_deref().unwrap_or(&job.module.bytes),
             program,
             uses_boinc: job.module.uses_boinc(),
             rules: rules.clone(),

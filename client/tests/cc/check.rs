@@ -121,6 +121,32 @@ pub(crate) fn last_bit_of_math_functions_is_named() -> Result<(), String> {
     Ok(())
 }
 
+pub(crate) fn long_double_is_named_only_if_its_precision_matters() -> Result<(), String> {
+    let folder = Folder::new()?;
+    needs_programs("cc gcc")?;
+    if !cfg!(target_arch = "x86_64") {
+        return Err("`long double` is not that of x86".to_owned());
+    }
+    folder.write(
+        "a.c",
+        r#"#include <stdio.h>
+        int main(int count, char **arguments) {
+            long double x = count / 7.0L;
+            for (int step = 0; step < STEPS; step++) printf("%Lg\n", x = 1 - 1.9 * x * x + BIAS);
+        }"#,
+    );
+    folder.write("job.toml", "name = 'a'\nmodule = 'a.out'\n");
+    for (steps, bias, matters) in [(300, 0.0, true), (3, 0.01, false)] {
+        let (code, output) = folder.shell(&format!(
+            "$M cc -DSTEPS={steps} -DBIAS={bias} a.c; gcc -DSTEPS={steps} -DBIAS=0 a.c -o native
+            $M check job.toml --native native"
+        ));
+        assert_eq!(code, 1, "{output}");
+        assert_eq!(output.contains("the cause may be `long double`"), matters, "{output}");
+    }
+    Ok(())
+}
+
 pub(crate) fn hints_fit_the_program() -> Result<(), String> {
     let folder = Folder::new()?;
     folder.write("job.toml", "name = 'a'\nmodule = 'a.out'\n");
@@ -128,7 +154,6 @@ pub(crate) fn hints_fit_the_program() -> Result<(), String> {
     let blas = "__attribute__((weak)) double ddot_(double x) { return x; }";
     for (definitions, value, hint) in [
         ("", "time(0) + 0.5", "compare with a native build at `-O0`"),
-        ("", "(double)expl(count)", "the cause may be `long double`"),
         (blas, "ddot_(count) / 2", "rounding in BLAS"),
         ("volatile char big[300 << 20];", "big[count] + 0.5", "static arrays fill its memory"),
     ] {

@@ -99,6 +99,7 @@ const TESTS: &[(&str, Test)] = trials!(
     check::missing_folder_is_named_with_the_input_that_adds_it,
     check::fma_in_the_native_build_is_named,
     check::file_in_proc_can_be_an_input,
+    check::long_double_is_named_only_if_its_precision_matters,
     check::hints_fit_the_program,
     check::binary_formats_are_compared_by_their_content,
     edited_copy_of_a_source_is_announced,

@@ -239,6 +239,16 @@ fn varying_line_does_not_hide_a_real_difference() {
 }
 
 #[test]
+fn time_does_not_hide_a_result_in_the_same_line() {
+    let script = "echo step 1 E=-7.1234 t=0.$$ 99.5%; echo step 2 E=-7.2345 t=0.1234 99.5%";
+    let log = |energy| format!("step 1 E=-7.1234 t=0.0 50.0%\nstep 2 E={energy} t=0.0 50.0%\n");
+    let parts = ["1 line differs, first at line 2, column 10", "`--tolerance 2e-2`"];
+    Project::printing("", &log("-7.3345"), script).expect(NATIVE, 1, &parts);
+    let text = Project::printing("", &log("-7.2346"), script).expect(NATIVE, 1, &["also differs"]);
+    assert!(!text.contains("--sanitize"), "{text}");
+}
+
+#[test]
 #[cfg(target_os = "linux")]
 fn second_native_run_has_another_clock() {
     Project::printing("", "none\n", "date +%B").expect(NATIVE, 1, &["also differs"]);

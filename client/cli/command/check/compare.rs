@@ -3,6 +3,7 @@
 
 mod align;
 mod floats;
+mod noise;
 #[cfg(test)]
 mod tests;
 mod tokens;
@@ -13,8 +14,9 @@ use memchr::memmem::Finder;
 use serde::Serialize;
 
 use self::floats::FloatDifference;
+pub(super) use self::noise::Noise;
 pub(super) use self::tokens::VERSION_WORDS;
-use self::tokens::{Number, Token};
+use self::tokens::{Number, common_prefix};
 
 /// An excerpt shows this many bytes before a difference, and this many in total.
 const EXCERPT_BEFORE_BYTES: usize = 36;
@@ -84,7 +86,7 @@ pub(super) struct Comparison {
     pub(super) other_difference: Option<Difference>,
     /// How binary outputs differ, if they appear to hold floats. No tolerance applies to them.
     pub(super) floats: Option<FloatDifference>,
-    /// Lines that were not compared, because they vary between native runs.
+    /// Lines that differ at most where they vary between native runs.
     pub(super) lines_varying: u64,
     /// The numbers of the native output's lines that differ.
     #[serde(skip)]
@@ -129,9 +131,10 @@ impl Comparison {
     }
 
     /// Records lines that differ. The two sides correspond line by line if they are equally long.
-    fn add_changed(&mut self, [a, b]: &[Vec<Line<'_>>; 2], rules: &Rules, varying: &BTreeSet<u64>) {
-        self.native_lines.extend(b.iter().map(|it| it.number).filter(|it| !varying.contains(it)));
+    fn add_changed(&mut self, [a, b]: &[Vec<Line<'_>>; 2], rules: &Rules, noise: &Noise) {
         if a.len() != b.len() {
+            self.native_lines
+                .extend(b.iter().map(|it| it.number).filter(|it| !noise.contains(*it)));
             self.lines_different += a.len().max(b.len()) as u64;
             let [sandbox, native] = [a, b].map(|lines| lines.first().map(|it| it.excerpt(0)));
             self.other_difference.get_or_insert(Difference::Text { sandbox, native });
@@ -139,10 +142,11 @@ impl Comparison {
             return;
         }
         for (a, b) in a.iter().zip(b) {
-            if varying.contains(&b.number) {
+            if noise.contains(b.number) && compare_line([a, b], rules, noise).is_ok() {
                 self.lines_varying += 1;
                 continue;
             }
+            self.native_lines.insert(b.number);
             self.lines_different += 1;
             let measure = |p: &Number, q: &Number, offsets: [usize; 2]| {
                 if rules.accepted_difference(p, q).is_none() {
@@ -153,7 +157,7 @@ impl Comparison {
                 }
                 true
             };
-            if let Err(offsets) = match_tokens(a.bytes, b.bytes, measure) {
+            if let Err(offsets) = noise.match_lines(b.number, [a.bytes, b.bytes], measure) {
                 self.add_tokens(None, [*a, *b], offsets);
             }
             self.first_size = self.first_size.or_else(|| Some(self.size()));
@@ -204,15 +208,15 @@ pub(super) struct Excerpt {
 
 /// Compares an output of the sandbox run with the same output of the native run.
 pub(super) fn compare(sandbox: &[u8], native: &[u8], rules: &Rules) -> Comparison {
-    compare_except(sandbox, native, rules, &BTreeSet::new())
+    compare_except(sandbox, native, rules, &Noise::default())
 }
 
-/// Like [`compare`], without the lines of `native` that are `varying`, and their counterparts.
+/// Like [`compare`], without the `noise` of `native`, and its counterparts.
 pub(super) fn compare_except(
     sandbox: &[u8],
     native: &[u8],
     rules: &Rules,
-    varying: &BTreeSet<u64>,
+    noise: &Noise,
 ) -> Comparison {
     let mut result = Comparison::default();
     if sandbox == native {
@@ -227,12 +231,12 @@ pub(super) fn compare_except(
         result.floats = floats::difference(sandbox, native, byte_offset);
         return result;
     }
-    let aligned = compare_text([sandbox, native], rules, varying, true);
+    let aligned = compare_text([sandbox, native], rules, noise, true);
     if aligned.other_difference.is_none() {
         return aligned;
     }
     // Repeated lines may pass for shifted ones.
-    let paired = compare_text([sandbox, native], rules, varying, false);
+    let paired = compare_text([sandbox, native], rules, noise, false);
     if paired.other_difference.is_none() { paired } else { aligned }
 }
 
@@ -240,7 +244,7 @@ pub(super) fn compare_except(
 fn compare_text(
     [sandbox, native]: [&[u8]; 2],
     rules: &Rules,
-    varying: &BTreeSet<u64>,
+    noise: &Noise,
     may_shift: bool,
 ) -> Comparison {
     let mut result = Comparison::default();
@@ -253,12 +257,13 @@ fn compare_text(
         let (a, b) = (left.front(), right.front());
         let outcome = match (a, b) {
             (None, None) => break,
-            (Some(_), Some(b)) if varying.contains(&b.number) => {
-                result.lines_varying += 1;
-                Ok(None)
+            (Some(a), Some(b)) if noise.contains(b.number) => {
+                let outcome = compare_line([a, b], rules, noise);
+                result.lines_varying += u64::from(outcome.is_ok());
+                outcome.map(|_| None)
             }
             (Some(a), Some(b)) if a.bytes == b.bytes => Ok(None),
-            (Some(a), Some(b)) => compare_line(a.bytes, b.bytes, rules).map(Some),
+            (Some(a), Some(b)) => compare_line([a, b], rules, noise).map(Some),
             _ => Err([0, 0]),
         };
         let [consumed_left, consumed_right] = match outcome {
@@ -270,7 +275,7 @@ fn compare_text(
             }
             Err([at_a, at_b]) => {
                 let agree = |a: &Line<'_>, b: &Line<'_>| {
-                    a.bytes == b.bytes || compare_line(a.bytes, b.bytes, rules).is_ok()
+                    a.bytes == b.bytes || compare_line([a, b], rules, &Noise::default()).is_ok()
                 };
                 let gap = match may_shift {
                     true => align::gap(&left, &right, agree),
@@ -278,7 +283,7 @@ fn compare_text(
                 };
                 let changed = [(&left, gap[0]), (&right, gap[1])]
                     .map(|(window, count)| Vec::from_iter(window.range(..count).copied()));
-                result.add_changed(&changed, rules, varying);
+                result.add_changed(&changed, rules, noise);
                 let difference = || Difference::Text {
                     sandbox: a.map(|line| line.excerpt(at_a)),
                     native: b.map(|line| line.excerpt(at_b)),
@@ -308,10 +313,6 @@ fn compare_text(
 pub(super) fn is_binary(bytes: &[u8]) -> bool {
     let count = bytes.iter().filter(|byte| matches!(byte, 0..=6)).count();
     count * CONTROL_RATIO > bytes.len() || count > 0 && str::from_utf8(bytes).is_err()
-}
-
-fn common_prefix(a: &[u8], b: &[u8]) -> usize {
-    a.iter().zip(b).take_while(|(a, b)| a == b).count()
 }
 
 /// A line with its terminator, or its part before a mask.
@@ -374,42 +375,10 @@ fn escaped(bytes: &[u8]) -> String {
 
 /// Returns the largest relative difference of two lines that agree within the tolerance, or else
 /// the offset of the first difference in each.
-fn compare_line(a: &[u8], b: &[u8], rules: &Rules) -> Result<f64, [usize; 2]> {
+fn compare_line([a, b]: [&Line<'_>; 2], rules: &Rules, noise: &Noise) -> Result<f64, [usize; 2]> {
     let mut largest = 0.0_f64;
     let is_within = |p: &Number, q: &Number, _| {
         rules.accepted_difference(p, q).inspect(|it| largest = largest.max(*it)).is_some()
     };
-    match_tokens(a, b, is_within).map(|()| largest)
-}
-
-/// Fails with the offsets of the first difference that is not in two numbers which `accepts`.
-fn match_tokens(
-    a: &[u8],
-    b: &[u8],
-    mut accepts: impl FnMut(&Number, &Number, [usize; 2]) -> bool,
-) -> Result<(), [usize; 2]> {
-    let (mut end_a, mut end_b) = (0, 0);
-    let mut follows_number = false;
-    while end_a < a.len() || end_b < b.len() {
-        let (x, y) = (Token::at(a, end_a), Token::at(b, end_b));
-        if x.text != y.text {
-            let (Some(p), Some(q)) = (x.number(), y.number()) else {
-                let same = common_prefix(x.text, y.text);
-                return Err([x.start + same, y.start + same]);
-            };
-            if !accepts(&p, &q, [x.start, y.start]) {
-                return Err([x.start, y.start]);
-            }
-        }
-        // Compilers pad numbers differently. A tab may separate an empty column, so it counts.
-        let tabs = |token: &Token<'_>| memchr::memchr_iter(b'\t', token.padding).count();
-        let is_beside_number = x.is_number || follows_number;
-        if x.padding != y.padding && !(is_beside_number && tabs(&x) == tabs(&y)) {
-            let same = common_prefix(x.padding, y.padding);
-            return Err([end_a + same, end_b + same]);
-        }
-        follows_number = x.is_number;
-        (end_a, end_b) = (x.start + x.text.len(), y.start + y.text.len());
-    }
-    Ok(())
+    noise.match_lines(b.number, [a.bytes, b.bytes], is_within).map(|()| largest)
 }

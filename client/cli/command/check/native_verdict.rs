@@ -129,8 +129,10 @@ fn causes<'a>(samples: &[SampleRow], suspects: &Suspects<'a>) -> Vec<&'a str> {
     ];
     let libraries = suspects.libraries.iter().copied().filter(|_| is_in_floats);
     let is_unexplained = is_open && !is_rounding && !has_own_fma && suspects.finding.is_none();
+    let needs_long_double =
+        suspects.has_long_double && !all(|it| it.with_short_long_double == Some(Rerun::Unchanged));
     let possible = [
-        (is_open && is_in_floats && suspects.has_long_double).then_some(LONG_DOUBLE_HINT),
+        (is_open && is_in_floats && needs_long_double).then_some(LONG_DOUBLE_HINT),
         (is_open && suspects.has_unordered_call).then_some(ORDER_HINT),
         is_unexplained.then_some(SANITIZE_HINT),
     ];

@@ -5,6 +5,8 @@ use tokio::process::Command;
 
 /// Changes the last bit of math functions.
 pub(super) const LAST_BIT: &str = include_str!("preload/last_bit.c");
+/// Lowers the precision of `long double`. It compiles only on x86.
+pub(super) const SHORT_LONG_DOUBLE: &str = include_str!("preload/short_long_double.c");
 /// Changes the date, and the speed of the clocks.
 pub(super) const OTHER_CLOCK: &str = include_str!("preload/other_clock.c");
 

@@ -1,13 +1,13 @@
 //! Tells from further native runs which differences are noise, and which are rounding.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs;
 use std::time::UNIX_EPOCH;
 
 use bytes::Bytes;
 use manyhands_core::job::manifest::Manifest;
 
-use super::compare::{Agreement, Comparison, Rules, VERSION_WORDS, compare_except};
+use super::compare::{Agreement, Comparison, Noise, Rules, VERSION_WORDS, compare_except};
 use super::native::NativeRun;
 use super::sample::{FileRow, Rerun, SampleRow, compare_outputs};
 use super::scratch::{Outputs, output_name};
@@ -26,9 +26,9 @@ pub(super) struct Reruns<'a> {
     native: &'a Outputs,
     job: &'a Manifest,
     rules: &'a Rules,
-    /// The outputs that vary between native runs, each with those lines of the first run. An output
-    /// without lines varies as a whole. `None` if the second run failed.
-    noise: Option<BTreeMap<String, BTreeSet<u64>>>,
+    /// The outputs that vary between native runs. One with empty noise varies as a whole. `None` if
+    /// the second run failed.
+    noise: Option<BTreeMap<String, Noise>>,
 }
 
 impl<'a> Reruns<'a> {
@@ -41,11 +41,11 @@ impl<'a> Reruns<'a> {
         let noise = second.failure.is_none().then(|| {
             let files = compare_outputs(&second.outputs, &first.outputs, job, rules).into_iter();
             let files = files.filter(|it| it.comparison.agreement == Agreement::Different);
-            let with_similar = |FileRow { name, comparison, .. }| {
-                let native = text(&first.outputs, &name).unwrap_or_default();
-                (name, with_similar_lines(&native, comparison.native_lines))
+            let with_noise = |FileRow { name, comparison, .. }| {
+                let [a, b] = [first, second].map(|it| text(&it.outputs, &name).unwrap_or_default());
+                (name, Noise::new(&a, &b, &comparison.native_lines))
             };
-            files.map(with_similar).collect()
+            files.map(with_noise).collect()
         });
         Self { sandbox, native: &first.outputs, job, rules, noise }
     }
@@ -117,29 +117,14 @@ impl<'a> Reruns<'a> {
         let files = compare_outputs(other, native, self.job, self.rules).into_iter();
         let files = files.filter_map(|file| match self.noise.as_ref()?.get(&file.name) {
             None => Some((file.name, file.comparison)),
-            Some(lines) if lines.is_empty() => None,
-            Some(lines) => {
+            Some(noise) if noise.is_empty() => None,
+            Some(noise) => {
                 let (other, native) = (text(other, &file.name)?, text(native, &file.name)?);
-                Some((file.name, compare_except(&other, &native, self.rules, lines)))
+                Some((file.name, compare_except(&other, &native, self.rules, noise)))
             }
         });
         files.filter(|(_, it)| it.agreement == Agreement::Different).collect()
     }
-}
-
-/// Adds the lines of `text` that have the same words as a `varying` one. A time is sometimes equal
-/// in two runs.
-fn with_similar_lines(text: &[u8], mut varying: BTreeSet<u64>) -> BTreeSet<u64> {
-    let lines = text.split(|byte| *byte == b'\n').zip(1..).map(|(line, number)| {
-        // A single letter may be an exponent.
-        let words = line.split(|it| !it.is_ascii_alphabetic()).filter(|it| it.len() > 1);
-        (words.collect::<Vec<_>>(), number)
-    });
-    let lines = lines.filter(|(words, _)| !words.is_empty());
-    let kinds = lines.clone().filter(|(_, number)| varying.contains(number));
-    let kinds: BTreeSet<_> = kinds.map(|(words, _)| words).collect();
-    varying.extend(lines.filter(|(words, _)| kinds.contains(words)).map(|(_, number)| number));
-    varying
 }
 
 fn text(outputs: &Outputs, name: &str) -> Option<Bytes> {

@@ -46,6 +46,8 @@ pub(super) struct SampleRow {
     pub(super) has_own_fma: bool,
     /// What a native run gave whose math functions had another last bit.
     pub(super) with_other_last_bits: Option<Rerun>,
+    /// What a native run gave whose `long double` had the precision of `double`.
+    pub(super) with_short_long_double: Option<Rerun>,
     /// The end of the native program's standard error, if it failed.
     pub(super) native_log: Option<String>,
 }
@@ -200,6 +202,7 @@ impl SampleRow {
             without_fma: None,
             has_own_fma: false,
             with_other_last_bits: None,
+            with_short_long_double: None,
             native_log,
         }
     }

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::Terminal;
 use manyhands_core::job::manifest::Manifest;
+use manyhands_passes::long_double::long_double_call;
 use manyhands_worker::sandbox::{RunReport, Unit};
 
 use super::compare::{Agreement, Rules};
@@ -24,6 +25,7 @@ const RERUN_GAP: Duration = Duration::from_millis(1_100);
 /// The native build, and its comparisons so far.
 pub(super) struct Sampler<'a> {
     pub(super) job: &'a Manifest,
+    pub(super) module: &'a [u8],
     pub(super) program: &'a NativeProgram,
     pub(super) uses_boinc: bool,
     pub(super) rules: Rules,
@@ -92,11 +94,16 @@ impl Sampler<'_> {
         }
         row.has_own_fma = self.samples.iter().any(|it| it.has_own_fma)
             || fma::is_compiled_in(&self.program.path).await;
-        if row.without_fma != Some(Rerun::DiffersAsMuch)
-            && let Some(mut run) = self.run_preloaded(unit, preload::LAST_BIT).await?
-        {
+        let judge = async |row: &SampleRow, source: &str| -> Result<Option<Rerun>, Failure> {
+            let Some(mut run) = self.run_preloaded(unit, source).await? else { return Ok(None) };
             decoders.apply(&mut run.outputs).await;
-            row.with_other_last_bits = reruns.judge(row, &run);
+            Ok(reruns.judge(row, &run))
+        };
+        if row.without_fma != Some(Rerun::DiffersAsMuch) {
+            row.with_other_last_bits = judge(row, preload::LAST_BIT).await?;
+        }
+        if long_double_call(self.module).is_some() {
+            row.with_short_long_double = judge(row, preload::SHORT_LONG_DOUBLE).await?;
         }
         Ok(())
     }

@@ -106,6 +106,7 @@ fn outputs(sample: &SampleRow) -> Vec<String> {
     let reruns = [
         ("without FMA", sample.without_fma.filter(|_| !sample.has_own_fma)),
         ("with other last bits of math functions", sample.with_other_last_bits),
+        ("with a less precise `long double`", sample.with_short_long_double),
     ];
     for (kind, result) in reruns {
         let text = result.map(|result| match result {

@@ -57,6 +57,42 @@ impl<'a> Token<'a> {
     }
 }
 
+/// Fails with the offsets of the first difference that is not in two numbers which `accepts`.
+pub(super) fn match_tokens(
+    a: &[u8],
+    b: &[u8],
+    mut accepts: impl FnMut(&Number, &Number, [usize; 2]) -> bool,
+) -> Result<(), [usize; 2]> {
+    let (mut end_a, mut end_b) = (0, 0);
+    let mut follows_number = false;
+    while end_a < a.len() || end_b < b.len() {
+        let (x, y) = (Token::at(a, end_a), Token::at(b, end_b));
+        if x.text != y.text {
+            let (Some(p), Some(q)) = (x.number(), y.number()) else {
+                let same = common_prefix(x.text, y.text);
+                return Err([x.start + same, y.start + same]);
+            };
+            if !accepts(&p, &q, [x.start, y.start]) {
+                return Err([x.start, y.start]);
+            }
+        }
+        // Compilers pad numbers differently. A tab may separate an empty column, so it counts.
+        let tabs = |token: &Token<'_>| memchr::memchr_iter(b'\t', token.padding).count();
+        let is_beside_number = x.is_number || follows_number;
+        if x.padding != y.padding && !(is_beside_number && tabs(&x) == tabs(&y)) {
+            let same = common_prefix(x.padding, y.padding);
+            return Err([end_a + same, end_b + same]);
+        }
+        follows_number = x.is_number;
+        (end_a, end_b) = (x.start + x.text.len(), y.start + y.text.len());
+    }
+    Ok(())
+}
+
+pub(super) fn common_prefix(a: &[u8], b: &[u8]) -> usize {
+    a.iter().zip(b).take_while(|(a, b)| a == b).count()
+}
+
 /// Whether the number at `offset` is a version, as in `htslib-1.21`.
 pub(super) fn is_version(line: &[u8], offset: usize) -> bool {
     let mut words = line[..offset].rsplit(|it| !it.is_ascii_alphanumeric());
@@ -127,6 +163,11 @@ impl Number {
             (digits, power) = (rest, power + 1);
         }
         (self.mantissa.is_sign_negative(), digits, power)
+    }
+
+    /// Whether it is a float with too many digits for two measured times to agree by chance.
+    pub(super) fn is_precise(&self) -> bool {
+        !self.is_integer && self.normalised().1.len() >= SIGNIFICANT_DIGITS_MIN
     }
 
     /// The absolute difference.
