@@ -249,6 +249,22 @@ fn time_does_not_hide_a_result_in_the_same_line() {
 }
 
 #[test]
+fn other_order_of_lines_is_named() {
+    let text = Project::printing("", "c\na\nb\n", r"printf 'a\nb\nc\n'").expect(NATIVE, 1, &[]);
+    assert!(text.contains("only in the order") && !text.contains("--sanitize"), "{text}");
+    let text = Project::printing("", "b\nb\na\n", r"printf 'a\na\nb\n'").expect(NATIVE, 1, &[]);
+    assert!(!text.contains("only in the order") && text.contains("--sanitize"), "{text}");
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn order_that_varies_natively_is_noise() {
+    let script = r"case $LD_PRELOAD in '') printf 'a\nb\nc\n';; *) printf 'c\na\nb\n'; esac";
+    let parts = ["in another order", "also differs from the first"];
+    Project::printing("", "c\na\nb\n", script).expect(NATIVE, 1, &parts);
+}
+
+#[test]
 #[cfg(target_os = "linux")]
 fn second_native_run_has_another_clock() {
     Project::printing("", "none\n", "date +%B").expect(NATIVE, 1, &["also differs"]);

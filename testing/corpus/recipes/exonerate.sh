@@ -14,8 +14,8 @@ input() {
     cp "$1"/test/data/protein/*.fasta .
     cat "$1"/test/data/cdna/*.fasta >dna.fa
 }
-# If one scan looks for several sequences, the order of the results varies between native runs.
-job='args = ["--model", "protein2genome", "--score", "40", "--forcescan", "target",
+# The order of the results varies between native runs, unless `--bestn` sorts those of one query.
+job='args = ["--model", "protein2genome", "--score", "40", "--bestn", "9", "--forcescan", "target",
     "{query}.protein.fasta", "dna.fa"]
 
 [[axis]]

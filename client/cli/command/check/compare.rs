@@ -9,6 +9,7 @@ mod tests;
 mod tokens;
 
 use std::collections::{BTreeSet, VecDeque};
+use std::hash::{BuildHasher as _, RandomState};
 
 use memchr::memmem::Finder;
 use serde::Serialize;
@@ -86,6 +87,8 @@ pub(super) struct Comparison {
     pub(super) other_difference: Option<Difference>,
     /// How binary outputs differ, if they appear to hold floats. No tolerance applies to them.
     pub(super) floats: Option<FloatDifference>,
+    /// Whether the outputs differ only in the order of their lines.
+    pub(super) is_reordered: bool,
     /// Lines that differ at most where they vary between native runs.
     pub(super) lines_varying: u64,
     /// The numbers of the native output's lines that differ.
@@ -231,13 +234,25 @@ pub(super) fn compare_except(
         result.floats = floats::difference(sandbox, native, byte_offset);
         return result;
     }
-    let aligned = compare_text([sandbox, native], rules, noise, true);
-    if aligned.other_difference.is_none() {
-        return aligned;
+    result = compare_text([sandbox, native], rules, noise, true);
+    if result.other_difference.is_some() {
+        // Repeated lines may pass for shifted ones.
+        let paired = compare_text([sandbox, native], rules, noise, false);
+        if paired.other_difference.is_none() {
+            result = paired;
+        }
     }
-    // Repeated lines may pass for shifted ones.
-    let paired = compare_text([sandbox, native], rules, noise, false);
-    if paired.other_difference.is_none() { paired } else { aligned }
+    result.is_reordered =
+        result.agreement == Agreement::Different && has_same_lines([sandbox, native], rules);
+    result
+}
+
+/// Compares the sums of the lines' hashes, which do not depend on the order.
+fn has_same_lines(texts: [&[u8]; 2], rules: &Rules) -> bool {
+    let hasher = RandomState::new();
+    let hashes = |text| lines(text, rules).map(|line| hasher.hash_one(line.bytes));
+    let [a, b] = texts.map(|text| hashes(text).fold(0, u64::wrapping_add));
+    a == b
 }
 
 /// Compares line by line. With `may_shift`, it looks past lines that only one side has.

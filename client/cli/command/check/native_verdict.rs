@@ -16,6 +16,8 @@ const UNREPEATABLE_HINT: &str = "the native program's output varies between runs
     check again, since such lines can hide other differences";
 const STAMP_HINT: &str = "lines differ that seem to describe the date, the machine, the \
     compiler or a library's version. Exclude them with `--ignore TEXT` or `--mask TEXT`";
+const REORDERED_HINT: &str = "an output differs only in the order of its lines. The program may \
+    sort by addresses, list a hash table or a folder, or print from several threads";
 const SANITIZE_HINT: &str = "compare with a native build at `-O0`. If that changes the native \
     results, they depend on `-ffast-math` or on a fault such as an unset variable. Build with \
     `manyhands cc --sanitize` to find bad pointers and, with -m32, overflows of `long`. If the \
@@ -116,25 +118,30 @@ fn causes<'a>(samples: &[SampleRow], suspects: &Suspects<'a>) -> Vec<&'a str> {
         reruns.any(|it| matches!(it, Rerun::EqualsSandbox | Rerun::DiffersAsMuch))
     });
     let has_own_fma = repeatable().any(|it| it.has_own_fma);
+    let is_reordered = all(|it| {
+        let mut files = it.outputs.iter().filter(|it| it.has_repeatable_difference);
+        files.all(|it| it.comparison.is_reordered || it.differs_in_stamps)
+    });
     let is_open = repeatable().next().is_some() && !is_proven;
-    let is_in_floats = !is_proven
-        && files()
-            .any(|it| it.comparison.largest_difference.is_some() || it.comparison.floats.is_some());
+    let mut changed = files().map(|it| &it.comparison).filter(|it| !it.is_reordered);
+    let is_in_floats =
+        !is_proven && changed.any(|it| it.largest_difference.is_some() || it.floats.is_some());
     let observed = [
         suspects.finding.filter(|_| !is_proven),
         is_rounding.then_some(if is_proven { ROUNDING_HINT } else { LIKELY_ROUNDING_HINT }),
         has_own_fma.then_some(COMPILED_FMA_HINT),
         is_unrepeatable.then_some(UNREPEATABLE_HINT),
         files().any(|it| it.differs_in_stamps).then_some(STAMP_HINT),
+        files().any(|it| it.comparison.is_reordered).then_some(REORDERED_HINT),
     ];
     let libraries = suspects.libraries.iter().copied().filter(|_| is_in_floats);
-    let is_unexplained = is_open && !is_rounding && !has_own_fma && suspects.finding.is_none();
+    let is_explained = is_rounding || has_own_fma || is_reordered || suspects.finding.is_some();
     let needs_long_double =
         suspects.has_long_double && !all(|it| it.with_short_long_double == Some(Rerun::Unchanged));
     let possible = [
         (is_open && is_in_floats && needs_long_double).then_some(LONG_DOUBLE_HINT),
         (is_open && suspects.has_unordered_call).then_some(ORDER_HINT),
-        is_unexplained.then_some(SANITIZE_HINT),
+        (is_open && !is_explained).then_some(SANITIZE_HINT),
     ];
     observed.into_iter().flatten().chain(libraries).chain(possible.into_iter().flatten()).collect()
 }

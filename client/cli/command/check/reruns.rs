@@ -7,7 +7,7 @@ use std::time::UNIX_EPOCH;
 use bytes::Bytes;
 use manyhands_core::job::manifest::Manifest;
 
-use super::compare::{Agreement, Comparison, Noise, Rules, VERSION_WORDS, compare_except};
+use super::compare::{Agreement, Comparison, Noise, Rules, VERSION_WORDS, compare, compare_except};
 use super::native::NativeRun;
 use super::sample::{FileRow, Rerun, SampleRow, compare_outputs};
 use super::scratch::{Outputs, output_name};
@@ -42,7 +42,11 @@ impl<'a> Reruns<'a> {
             let files = compare_outputs(&second.outputs, &first.outputs, job, rules).into_iter();
             let files = files.filter(|it| it.comparison.agreement == Agreement::Different);
             let with_noise = |FileRow { name, comparison, .. }| {
-                let [a, b] = [first, second].map(|it| text(&it.outputs, &name).unwrap_or_default());
+                let [a, b, ours] = [&first.outputs, &second.outputs, &sandbox]
+                    .map(|outputs| text(outputs, &name).unwrap_or_default());
+                if comparison.is_reordered && compare(&ours, &a, rules).is_reordered {
+                    return (name, Noise::default());
+                }
                 (name, Noise::new(&a, &b, &comparison.native_lines))
             };
             files.map(with_noise).collect()

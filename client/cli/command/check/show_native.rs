@@ -16,6 +16,7 @@ const LOG_LINES_MAX: usize = 5;
 const LOG_LINE_CHARS_MAX: usize = 200;
 
 const END: &str = "(end of file)";
+const REORDERED: &str = "  both have the same lines, in another order";
 
 pub(super) fn show(terminal: Terminal, row: &NativeRow) -> Result<(), Failure> {
     field(terminal, "native", &plain(&row.program))?;
@@ -190,6 +191,7 @@ fn file(file: &FileRow) -> Vec<String> {
                 .chain(next)
                 .chain(largest)
                 .chain(other)
+                .chain(file.comparison.is_reordered.then(|| REORDERED.to_owned()))
                 .collect()
         }
     }
