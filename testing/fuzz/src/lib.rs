@@ -205,6 +205,8 @@ pub fn texts(bytes: &[u8]) {
     if let Ok(template) = boinc_template::Template::parse(text, "workunit") {
         assert!(template.inputs().iter().all(|it| it.len() == template.file_refs.len()));
         assert!(template.outputs().iter().flatten().all(|name| !name.is_empty()));
+        let optional = template.optional_outputs();
+        assert!(template.outputs().iter().all(|all| optional.iter().all(|it| all.contains(it))));
         assert!(!template.has_misleading_numbers() || !template.file_infos.is_empty());
     }
     if let Ok(rule) = Rule::parse("fuzzed", text, &BTreeSet::new()) {
