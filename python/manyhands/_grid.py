@@ -416,6 +416,8 @@ class Grid(Executor):
                     call.cancel()
             if run.is_cancelled():
                 run.join(remaining)
+            elif all(call.done() for call in run.calls):
+                continue
             elif run.submitted.wait(remaining) and run.job is not None:
                 self.log(f"job {run.job} is still running; follow it with `Grid().job({run.job})`")
             else:

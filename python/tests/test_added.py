@@ -170,7 +170,19 @@ def test_biopython_aligns_as_it_does_natively(lab):
     assert lab.script(script).endswith("True\n")
 
 
+def link_all_but_hdf5(compiler_cache, copy):
+    copy.mkdir()
+    for entry in compiler_cache.iterdir():
+        if entry.name.startswith("libraries-"):
+            link_all_but_hdf5(entry, copy / entry.name)
+        elif not entry.name.startswith("hdf5"):
+            (copy / entry.name).symlink_to(entry)
+
+
 def test_h5py_exchanges_files_with_the_native_one(lab):
+    # The shared cache may have HDF5 from an earlier run.
+    (lab.folder / ".cache/manyhands/cc").unlink()
+    link_all_but_hdf5(_runtime.cache_folder() / "cc", lab.folder / ".cache/manyhands/cc")
     lab.install("h5py")
     script = """
         import io, h5py, numpy

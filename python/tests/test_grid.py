@@ -6,6 +6,7 @@ import pickle
 import signal
 import subprocess
 import sys
+import threading
 import time
 from concurrent.futures import CancelledError, as_completed
 from dataclasses import dataclass
@@ -16,6 +17,7 @@ import pytest
 
 import manyhands
 from manyhands import CannotTravel, Grid, RemoteError, _budget, _job_folder, _private
+from manyhands._run import Run
 from prerequisites import require_grid
 
 require_grid()
@@ -335,6 +337,16 @@ print(os.wait()[1], path.exists(), [call.result() for call in calls])
 def test_forked_process_exits_and_leaves_the_calls_to_its_parent():
     with spawn_python(EXITING_CHILD) as program:
         assert program.stdout.read() == "0\n0 True [1, 2]\n"
+
+
+def test_exit_right_after_the_last_result_is_silent(connect, monkeypatch, capsys):
+    has_exited = threading.Event()
+    monkeypatch.setattr(Run, "finish", lambda _: has_exited.wait())
+    with connect() as grid:
+        assert grid.submit(abs, -1).result() == 1
+        grid.detach()
+        has_exited.set()
+    assert "still running" not in capsys.readouterr().err
 
 
 def test_process_map_of_tqdm_runs_on_a_grid(monkeypatch):
