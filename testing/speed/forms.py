@@ -42,6 +42,7 @@ class Native:
 
     def __init__(self, cleanup: ExitStack, folder: Path, build: str, **env: str) -> None:
         self.env = {"OMP_NUM_THREADS": "1", **env}
+        self.further_args: list[str] = []
         self.cleanup, self.folder, self.job = cleanup, folder, read_job(folder)
         self.binary = folder / build / Path(self.job["module"]).relative_to("grid")
 
@@ -49,7 +50,7 @@ class Native:
         scratch = Path(self.cleanup.enter_context(TemporaryDirectory()))
         shutil.copytree(self.folder / "input", scratch, dirs_exist_ok=True)
         stdin = self.folder / self.job.get("stdin", {}).get("file", os.devnull)
-        command = [str(self.binary), *self.job.get("args", [])]
+        command = [str(self.binary), *self.job.get("args", []), *self.further_args]
         with stdin.open("rb") as source, (scratch / "stdout").open("wb") as sink:
             self.process = spawn(self.cleanup, command, cwd=scratch, stdin=source, stdout=sink,
                                  stderr=DEVNULL, env=self.env)
@@ -74,11 +75,12 @@ class Sandboxed:
         assert process.stdin and process.stdout
         self.pid, self.requests, self.replies = process.pid, process.stdin, process.stdout
         self.module_bytes = (folder / read_job(folder)["module"]).stat().st_size
+        self.further_args: list[str] = []
         self.finish()
 
     def start(self, weight: float) -> Task:
         task = Task(self.pid, self.replies.fileno(), weight)
-        self.requests.write(b"\n")
+        self.requests.write(" ".join(self.further_args).encode() + b"\n")
         return task
 
     def finish(self) -> None:

@@ -14,6 +14,7 @@ const PROGRAMS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../toolchain/libc/t
 pub(crate) const TESTS: &[(&str, Test)] = trials!(
     fortran_io_equals_gfortran,
     fortran_arithmetic_equals_gfortran,
+    fortran_arrays_equal_gfortran,
     fortran_legacy_code_equals_gfortran,
     fortran_with_c_equals_gfortran,
     fortran_openmp_equals_gfortran,
@@ -59,6 +60,10 @@ fn fortran_io_equals_gfortran() -> Result<(), String> {
 
 fn fortran_arithmetic_equals_gfortran() -> Result<(), String> {
     equals_gfortran("numbers", "")
+}
+
+fn fortran_arrays_equal_gfortran() -> Result<(), String> {
+    equals_gfortran("arrays", "")
 }
 
 fn fortran_legacy_code_equals_gfortran() -> Result<(), String> {

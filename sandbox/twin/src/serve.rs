@@ -14,7 +14,8 @@ use crate::Failure;
 use crate::unit_args::UnitArgs;
 
 /// Prints `ready`, and then answers each line of standard input with one line. The first request
-/// compiles the module. Each later one runs the unit, and gets its result.
+/// compiles the module. Each later one runs the unit, with the line's words as further arguments,
+/// and gets its result.
 #[derive(Debug, Args)]
 pub(crate) struct Serve {
     /// The module of a command
@@ -61,8 +62,9 @@ impl Serve {
         };
         writeln!(io::stdout(), "ready")?;
         for request in requests {
-            request?;
-            let mut report = run(&program, unit.clone(), Control::default());
+            let mut unit = unit.clone();
+            unit.args.extend(request?.split_whitespace().map(str::to_owned));
+            let mut report = run(&program, unit, Control::default());
             // Only the resumable form has steps.
             report.usage.steps = 0;
             writeln!(io::stdout(), "{}", CaseResult::from_report(&report))?;

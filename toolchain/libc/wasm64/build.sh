@@ -279,11 +279,15 @@ compile_flang_runtime() {
 
 archive_fortran() {
     rm -rf fortran && cp -R "$here/fortran" . && cd fortran
-    compile "$with_passes $gfortran_options -I../layer -isystem $include/openmp" ./*.c
-    compile "$with_passes -flto -fcx-fortran-rules" arithmetic.c bounds.c
+    local c="$with_passes $gfortran_options -I../layer -isystem $include/openmp"
+    compile "$c" ./*.c
     compile "$with_passes $flang_options" ./*.cc
+    # These are inlined into programs.
+    compile "$c -flto" openmp.c
+    compile "$with_passes -flto -fcx-fortran-rules" arithmetic.c bounds.c
+    compile "$with_passes $flang_options -flto -I." arrays/*.cc
     rm -f "$lib/libmanyhands-fortran.a"
-    "$AR" qcs "$lib/libmanyhands-fortran.a" ./*.o ../gcc/libgfortran/*/*.o \
+    "$AR" qcs "$lib/libmanyhands-fortran.a" ./*.o arrays/*.o ../gcc/libgfortran/*/*.o \
         ../llvm/flang-rt/lib/runtime/*.o
     link_everything -lmanyhands-fortran
 }

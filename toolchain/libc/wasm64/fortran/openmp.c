@@ -21,18 +21,14 @@ struct copies {
     void *of_thread[];
 };
 
-/* Numbers the threads in the order of their first calls. */
-static size_t thread_index(void) {
-    static size_t count;
-    static _Thread_local size_t number;
-    if (number == 0) number = ++count;
-    return number - 1;
-}
+/* The thread's position in the order of first lookups, counted from 1. */
+static _Thread_local size_t arrival;
 
-/* Returns this thread's copy of a THREADPRIVATE variable. Every access calls this first. */
-void *__kmpc_threadprivate_cached(void *location, int32_t thread, void *original, size_t bytes,
-                                  struct copies **cache) {
-    size_t index = thread_index(), count = *cache != NULL ? (*cache)->count : 0;
+__attribute__((noinline)) static void *find_copy(void *original, size_t bytes,
+                                                 struct copies **cache) {
+    static size_t threads;
+    if (arrival == 0) arrival = ++threads;
+    size_t index = arrival - 1, count = *cache != NULL ? (*cache)->count : 0;
     if (index >= count) {
         *cache = grow(*cache, offsetof(struct copies, of_thread[count]),
                       offsetof(struct copies, of_thread[index + 1]));
@@ -43,6 +39,24 @@ void *__kmpc_threadprivate_cached(void *location, int32_t thread, void *original
     if (index == 0) return original;
     if (copies[index] == NULL) copies[index] = memcpy(grow(NULL, 0, bytes), copies[0], bytes);
     return copies[index];
+}
+
+/* Returns this thread's copy of a THREADPRIVATE variable. Every access calls this first, so the
+ * file is compiled to bitcode. */
+void *__kmpc_threadprivate_cached(void *location, int32_t thread, void *original, size_t bytes,
+                                  struct copies **cache) {
+    if (__builtin_expect(arrival == 1 && *cache != NULL, 1)) return original;
+    return find_copy(original, bytes, cache);
+}
+
+void __kmpc_fork_call(void *location, int32_t count, void (*region)(), ...);
+void __kmpc_push_num_threads(void *location, int32_t thread, int32_t count);
+
+/* A parallel region with an IF clause. Flang passes all shared variables in one structure. */
+void __kmpc_fork_call_if(void *location, int32_t count, void (*region)(), int32_t condition,
+                         void *shared) {
+    if (!condition) __kmpc_push_num_threads(location, 0, 1);
+    __kmpc_fork_call(location, count, region, shared);
 }
 
 /* The library's routines, for programs that declare them as external instead of using OMP_LIB. */

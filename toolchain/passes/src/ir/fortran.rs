@@ -17,6 +17,7 @@ mod names;
 mod options;
 mod powers;
 mod temporaries;
+mod threadprivate;
 
 use std::collections::BTreeMap;
 
@@ -54,6 +55,7 @@ pub fn lower(ir: &str, options: &Options) -> String {
         module.globals.extend(locals::initialise(function, &types, options));
     }
     temporaries::use_stack(&mut module, options.locals);
+    threadprivate::declare_pure(&mut module);
     closures::replace_trampolines(&mut module);
     replace_main(&mut module, &options.settings);
     abi::lower(&mut module, &types);

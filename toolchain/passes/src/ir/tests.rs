@@ -45,7 +45,8 @@ fn passes_for_c_edit_their_samples() {
 #[test]
 fn passes_for_fortran_edit_their_samples() {
     let options = Options { is_optimised: true, ..Options::default() };
-    let names = "abi barriers closures extended guards locals main powers temporaries";
+    let names =
+        "abi barriers closures extended guards locals main powers temporaries threadprivate";
     for name in names.split(' ').map(|it| format!("fortran/{it}.ll")) {
         assert_edits(&name, |ir| fortran::lower(ir, &options));
         assert_eq!(edit_fortran(&sample(&name).0, &options).missed, None);
@@ -75,7 +76,7 @@ fn unknown_syntax_for_c_is_an_error() {
 #[test]
 fn unknown_syntax_for_fortran_is_an_error() {
     for (line, subject) in [
-        ("tail call void @g()", "Fortran's calls"),
+        ("musttail call void @g()", "Fortran's calls"),
         ("store [1 x x86_fp80] [x86_fp80(0xK3FFF8000000000000000)], ptr null", "REAL(10)"),
         ("%r = fadd reassoc contract", "powers"),
         ("call void @llvm.init.trampoline.p0(ptr %a, ptr @g, ptr %b)", "internal procedures"),

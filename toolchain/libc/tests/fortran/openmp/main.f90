@@ -33,11 +33,22 @@ program openmp
   end do
   !$omp parallel
   !$omp single
-  !$omp task
-  visits = visits + 10
+  i = 10
+  !$omp task firstprivate(i)
+  visits = visits + i
   !$omp end task
   !$omp end single
   !$omp end parallel
+  do i = 0, 1
+    !$omp parallel if (i == 1) reduction(+: total)
+    total = total + 1000 * omp_get_num_threads()
+    !$omp end parallel
+    !$omp parallel if (i == 1)
+    !$omp master
+    print *, omp_in_parallel()
+    !$omp end master
+    !$omp end parallel
+  end do
   print *, total, visits, owners, copies, histogram
   call without_module
 end program

@@ -62,7 +62,8 @@ impl Function {
             _ => rename(line, '%', |name| is_number(name).then(|| format!("v{name}"))),
         };
         let lines = lines.map(|line| line.split_once("; preds").map_or(line, |it| it.0).trim());
-        let mut body: Vec<String> = lines.filter(|it| !it.is_empty()).map(named).collect();
+        let lines = lines.filter(|it| !it.is_empty()).map(named);
+        let mut body: Vec<String> = lines.map(without_tail_hint).collect();
         if body.first().and_then(|it| label(it)).is_none() {
             // The first block takes the number after the parameters.
             let parameters = Signature::find(header).map(|it| it.items).unwrap_or_default();
@@ -100,6 +101,12 @@ impl Function {
             line.truncate(line.find(", !tbaa ").unwrap_or(line.len()));
         }
     }
+}
+
+/// Flang allocates and frees the context of an OpenMP task with a `tail call`.
+fn without_tail_hint(line: String) -> String {
+    let is_hinted = definition(&line).1.starts_with("tail call ");
+    if is_hinted { line.replacen("tail call ", "call ", 1) } else { line }
 }
 
 /// The name of the block that `line` starts.

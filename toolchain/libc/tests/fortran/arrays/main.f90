@@ -1,0 +1,127 @@
+! Array intrinsics, allocations and assignments: on sections, empty arrays, several ranks and types.
+module types
+  type point
+    real :: x = 1
+    integer :: k = 2
+  end type
+  type series
+    integer :: id = 0
+    real(8), allocatable :: values(:), table(:, :)
+    character(:), allocatable :: name
+    type(point) :: origin
+  end type
+  type nested
+    type(series) :: inner
+    type(point), allocatable :: points(:)
+  end type
+contains
+  function numbered(count) result(made)
+    integer :: count
+    type(series) :: made
+    made%values = [(1d0 * i, i = 1, count)]
+    made%name = repeat('n', count)
+  end function
+
+  subroutine negate(values, count)
+    integer :: count, values(count)
+    values = -values
+  end subroutine
+end module
+
+program arrays
+  use types
+  integer :: cube(2, 3, 4), n
+
+  cube = reshape([(mod(7 * i, 11), i = 1, 24)], shape(cube))
+  do n = 0, 3, 3
+    call intrinsics(cube(:, :n, :), n)
+    call intrinsics(cube(2:1:-1, n:1:-1, ::2), n)
+    call assignments(cube(2, :n, :), n)
+  end do
+  call structures
+  call negate(cube(2, 2:, ::2), 4)
+  print *, cube
+contains
+  subroutine intrinsics(a, n)
+    integer :: a(:, :, :), n, dim
+    character(3) :: words(4) = ['a  ', 'bb ', 'ccc', 'bb ']
+    real(8) :: x(size(a, 1), size(a, 2), size(a, 3))
+
+    x = a / 0.7d0
+    do dim = 1, 4
+      print *, shape(spread(a, dim, 2)), spread(a, dim, 2), spread(x, dim, n)
+    end do
+    print *, spread(n, 1, n), spread(words(::2), 1, 2), spread(int(a(1, :, 1), 2), 2, 2)
+    print *, pack(a, a > 4), pack(x, logical(a < 3, 1)), pack(a, n > 0), pack(words, words > 'a')
+    print *, pack(a, a > 8, [(i, i = 1, 9)]), pack(cmplx(x, 1, 8), a == 7)
+    print *, unpack([(i, i = 48, 1, -2)], a > 4, a), unpack(words, a(:, :, 1) == 7, '-  ')
+    print *, reshape(a, [size(a, 3), 2, n], order=[3, 1, 2]), reshape(x, [n, 2], order=[2, 1])
+    print *, reshape(a, [5, 6], [-1, -2], [2, 1])
+    print *, transfer(a, [0_8]), transfer(x, [0]), transfer(real(n), 0), transfer(words, 'xxxxx')
+    print *, iall(a + 16), iany(a, a > 8), iparity(int(a, 8)), parity(a > 4), iany(a, n > 0)
+    print '(*(es25.16e3))', norm2(x), norm2(real(x)), norm2(x * 1d300)
+    print *, findloc(a, 7), findloc(a, 99), findloc(x, 7 / 0.7d0)
+    ! In several dimensions, gfortran 12 misses matches with BACK, or with DIM and MASK.
+    print *, findloc(a(1, 1:n, 1), 7, 1, a(2, 1:n, 1) > 0, back=.true.)
+    print *, findloc(a, 7, a > 7), findloc(words, 'bb', back=.true.), findloc(a, 3_8, kind=2)
+    do dim = 1, 3
+      ! gfortran 12 departs from the standard for empty lines.
+      if (n > 0) print *, iall(a, dim), iany(int(a, 8), dim, a > 3)
+      print *, iparity(int(a, 2), dim)
+      print '(*(es25.16e3))', norm2(x, dim), norm2(real(x), dim)
+      print *, findloc(a, 7, dim, back=.true.), findloc(x, 0d0, dim, kind=8)
+    end do
+  end subroutine
+
+  subroutine assignments(a, n)
+    integer :: a(:, :), n, status
+    integer, allocatable :: list(:), other(:), table(:, :)
+    character(:), allocatable :: text, texts(:)
+
+    table = a
+    allocate (list(-1:n + 3), source=[(i, i = 1, n + 5)])
+    allocate (list(2), stat=status)
+    other = list
+    print *, table, shape(table), lbound(other), other, status /= 0
+    list(0:) = list(:n + 2)
+    list = list(n + 3:-1:-1)
+    print *, lbound(list), list
+    list = list(1::2)
+    list = [list, pack(a, a > 0), (list, i = 1, 3 * n), n]
+    table(:, ::2) = table(n:1:-1, 2::2)
+    table = transpose(table)
+    call move_alloc(other, list)
+    print *, table, shape(table), lbound(list), list, allocated(other)
+    call move_alloc(other, list)
+    deallocate (list, stat=status)
+    print *, allocated(list), status /= 0, [(a(:, i), i, i = 1, 4), (-i, i = 1, 10 * n)]
+    text = 'abcdef'
+    text = text(2:n + 1) // '.'
+    texts = [text, text]
+    texts = [text // '-']
+    print *, text, len(texts), texts
+  end subroutine
+
+  subroutine structures
+    type(series) :: one, other
+    type(nested) :: outer, copy
+    type(point), allocatable :: points(:)
+
+    one = numbered(3)
+    allocate (other%table(0:1, 2), source=1d0)
+    other = one
+    one%values = -1
+    one = one
+    print *, other%values, other%name, allocated(other%table), one%values
+    allocate (one%table(0:1, 2), source=2d0)
+    other = one
+    one = numbered(0)
+    print *, lbound(other%table), other%table, size(one%values), len(one%name)
+    points = [point(3, 4), point()]
+    points = [points, points(2:1:-1)]
+    outer = nested(other, points)
+    copy = outer
+    outer%inner = one
+    print *, points, copy%points, copy%inner%name, outer%inner%name
+  end subroutine
+end program

@@ -1,0 +1,22 @@
+// Packs an argument such as `X(I, :)` before a call, and unpacks it afterwards.
+#include "flang/Runtime/assign.h"
+#include "lines.h"
+
+extern "C" INLINED void manyhands_copy_in(Descriptor &packed, const Descriptor &section,
+                                          SOURCE_LINE) {
+    if (!is_intrinsic(section)) return FLANG(CopyInAssign)(packed, section, file, line);
+    gather(allocate_result(packed, section.raw().type, section.ElementBytes(), section.rank(),
+                           [&](int i) INLINED { return extent(section, i); }),
+           section);
+    for (int i = 0; i < section.rank(); i++) {
+        packed.GetDimension(i).SetLowerBound(section.GetDimension(i).LowerBound());
+    }
+}
+
+// `section` is null if the callee does not modify it.
+extern "C" INLINED void manyhands_copy_out(Descriptor *section, Descriptor &packed, SOURCE_LINE) {
+    if (!is_intrinsic(packed)) return FLANG(CopyOutAssign)(section, packed, file, line);
+    if (section != nullptr) scatter(*section, packed.OffsetElement());
+    free(packed.OffsetElement());
+    packed.set_base_addr(nullptr);
+}

@@ -1,0 +1,127 @@
+// SPREAD, PACK, UNPACK, RESHAPE with ORDER, and TRANSFER.
+#include "flang/Runtime/misc-intrinsic.h"
+#include "flang/Runtime/transformational.h"
+#include "lines.h"
+
+static INLINE ptrdiff_t count_true(const Descriptor &mask) {
+    ptrdiff_t total = 0;
+    for (size_t number = 0, count = line_count(mask, 0); number < count; number++) {
+        Line line = line_of(&mask, 0, number);
+        for (ptrdiff_t i = 0; i < line.count; i++) total += line.is_true(i);
+    }
+    return total;
+}
+
+extern "C" INLINED void manyhands_spread(Descriptor &result, const Descriptor &source,
+                                         int dimension, int64_t copies, SOURCE_LINE) {
+    int along = dimension - 1, rank = source.rank() + 1;
+    if (!is_intrinsic(source) || along < 0 || along >= rank || copies < 1) {
+        return FLANG(Spread)(result, source, dimension, copies, file, line);
+    }
+    auto extent_of = [&](int i) INLINED {
+        return i == along ? copies : extent(source, i - (i > along));
+    };
+    char *next = allocate_result(result, source.raw().type, source.ElementBytes(), rank, extent_of);
+    // The dimensions before the new one form a block, which is repeated as a whole.
+    size_t lines = line_count(source, 0), block_lines = 1;
+    for (int i = 1; i < along; i++) block_lines *= extent(source, i);
+    with_size(source.ElementBytes(), [&](auto bytes) INLINED {
+        for (size_t first = 0; first < lines; first += block_lines) {
+            for (int64_t copy = 0; copy < (along == 0 ? 1 : copies); copy++) {
+                for (size_t number = first; number < first + block_lines; number++) {
+                    Line from = line_of(&source, 0, number);
+                    for (ptrdiff_t i = 0; i < from.count; i++) {
+                        for (int64_t left = along == 0 ? copies : 1; left > 0; left--) {
+                            memcpy(next, from.address(i), bytes), next += bytes;
+                        }
+                    }
+                }
+            }
+        }
+    });
+}
+
+extern "C" void manyhands_pack(Descriptor &result, const Descriptor &source, const Descriptor &mask,
+                               const Descriptor *vector, SOURCE_LINE) {
+    bool is_usual = is_intrinsic(source) && has_same_shape(source, mask);
+    ptrdiff_t selected = is_usual ? count_true(mask) : 0;
+    Line rest = line_of(vector, 0, 0);
+    if (!is_usual || (vector && (rest.count < selected || !has_same_type(source, *vector)))) {
+        return FLANG(Pack)(result, source, mask, vector, file, line);
+    }
+    char *next = allocate_result(result, source.raw().type, source.ElementBytes(), 1,
+                                 [&](int) { return vector ? rest.count : selected; });
+    with_size(source.ElementBytes(), [&](auto bytes) INLINED {
+        for (size_t number = 0, count = line_count(source, 0); number < count; number++) {
+            Line from = line_of(&source, 0, number), flags = line_of(&mask, 0, number);
+            for (ptrdiff_t i = 0; i < from.count; i++) {
+                if (flags.is_true(i)) memcpy(next, from.address(i), bytes), next += bytes;
+            }
+        }
+        for (ptrdiff_t i = selected; i < rest.count; i++, next += bytes) {
+            memcpy(next, rest.address(i), bytes);
+        }
+    });
+}
+
+extern "C" void manyhands_unpack(Descriptor &result, const Descriptor &vector,
+                                 const Descriptor &mask, const Descriptor &field, SOURCE_LINE) {
+    Line values = line_of(&vector, 0, 0);
+    bool is_short = size_t(values.count) < mask.InlineElements() && values.count < count_true(mask);
+    if (!is_intrinsic(vector) || !has_same_type(vector, field) || !conforms(&field, mask) ||
+        is_short) {
+        return FLANG(Unpack)(result, vector, mask, field, file, line);
+    }
+    char *next = allocate_result(result, vector.raw().type, vector.ElementBytes(), mask.rank(),
+                                 [&](int i) { return extent(mask, i); });
+    with_size(vector.ElementBytes(), [&](auto bytes) INLINED {
+        for (size_t number = 0, used = 0, count = line_count(mask, 0); number < count; number++) {
+            Line flags = line_of(&mask, 0, number), others = line_of(&field, 0, number);
+            for (ptrdiff_t i = 0; i < flags.count; i++, next += bytes) {
+                memcpy(next, flags.is_true(i) ? values.address(used++) : others.address(i), bytes);
+            }
+        }
+    });
+}
+
+// Flang generates the loops itself unless there is an ORDER.
+extern "C" void manyhands_reshape(Descriptor &result, const Descriptor &source,
+                                  const Descriptor &shape, const Descriptor *pad,
+                                  const Descriptor *order, SOURCE_LINE) {
+    Line extents = line_of(&shape, 0, 0), dimensions = line_of(order, 0, 0);
+    bool is_usual = is_intrinsic(source) && source.IsContiguous() && extents.count <= RANK_MAX &&
+                    dimensions.count == extents.count && extents.element_bytes == 4 &&
+                    dimensions.element_bytes == 4;
+    size_t elements = 1;
+    for (int i = 0, seen = 0; is_usual && i < extents.count; i++) {
+        int count = extents.value<int>(i), dimension = dimensions.value<int>(i);
+        is_usual = count >= 0 && !__builtin_mul_overflow(elements, count, &elements) &&
+                   dimension >= 1 && dimension <= extents.count && !(seen & 1 << dimension);
+        if (is_usual) seen |= 1 << dimension;
+    }
+    if (!is_usual || elements > source.InlineElements()) {
+        return FLANG(Reshape)(result, source, shape, pad, order, file, line);
+    }
+    allocate_result(result, source.raw().type, source.ElementBytes(), extents.count,
+                    [&](int i) { return extents.value<int>(i); });
+    StaticDescriptor<RANK_MAX> storage;
+    Descriptor &permuted = storage.descriptor();
+    memcpy(&permuted.raw(), &result.raw(), Descriptor::SizeInBytes(0));
+    for (int i = 0; i < extents.count; i++) {
+        permuted.GetDimension(i) = result.GetDimension(dimensions.value<int>(i) - 1);
+    }
+    scatter(permuted, source.OffsetElement());
+}
+
+extern "C" INLINED void manyhands_transfer(Descriptor &result, const Descriptor &source,
+                                           const Descriptor &mold, SOURCE_LINE) {
+    size_t bytes = total_bytes(source), element_bytes = mold.ElementBytes();
+    bool is_array = mold.rank() > 0;
+    if (!is_intrinsic(mold) || element_bytes == 0 || !source.IsContiguous() ||
+        (is_array ? bytes % element_bytes != 0 : bytes < element_bytes)) {
+        return FLANG(Transfer)(result, source, mold, file, line);
+    }
+    char *block = allocate_result(result, mold.raw().type, element_bytes, is_array,
+                                  [&](int) INLINED { return bytes / element_bytes; });
+    memcpy(block, source.OffsetElement(), is_array ? bytes : element_bytes);
+}
