@@ -37,7 +37,8 @@ ADDITIONS = {
 }
 """The findings that a new variant, field or trait method causes. Other crates may have them."""
 
-INTERNAL_CRATES = {"manyhands_image", "manyhands_release", "manyhands_test_support", "_native"}
+INTERNAL_CRATES = {"manyhands_image", "manyhands_release", "manyhands_test_support",
+                   "manyhands_tier", "_native"}
 """Crates that are not for other people's Rust code, such as fixtures and the Python extension."""
 
 

@@ -30,6 +30,7 @@ use self::raw::RawConfig;
 
 /// A coordinator's settings. `deploy/coordinator.toml` documents every key.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "the settings are independent")]
 pub struct Config {
     /// The address to listen on. Port 0 picks a free port.
     pub listen: SocketAddr,
@@ -53,6 +54,8 @@ pub struct Config {
     pub record: Option<PathBuf>,
     /// Whether any key may enrol as a host without an invite.
     pub open_enrolment: bool,
+    /// Whether hosts may use the optimising tier, if their owners have turned it on.
+    pub optimising_tier: bool,
     /// What applies to a job unless its file says otherwise.
     pub jobs: JobDefaults,
     /// Networks whose hosts vote independently, even if they share a public address block.
@@ -326,6 +329,7 @@ fn apply_defaults(raw: RawConfig) -> Config {
         monitor: raw.monitor,
         record: raw.record,
         open_enrolment: raw.open_enrolment.unwrap_or(false),
+        optimising_tier: raw.optimising_tier.unwrap_or(true),
         jobs: JobDefaults { confidential: raw.confidential.unwrap_or(false) },
         own_networks: raw.own_networks,
         heartbeat: span(raw.heartbeat, 30),

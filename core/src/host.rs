@@ -107,6 +107,8 @@ pub struct Standing {
     /// Epochs before this one were pardoned. Their results have no vote and no longer count against
     /// the host, but earn credit if other hosts confirm them.
     pub pardoned: u32,
+    /// Whether its optimising tier gave a wrong result. It then computes only in wasmtime.
+    pub lost_tier: bool,
 }
 
 /// An operator's decision about a host.

@@ -14,6 +14,7 @@ mod results;
 mod retention;
 mod rows;
 mod store;
+pub mod tier;
 mod worker;
 
 // Types and functions.

@@ -32,6 +32,7 @@ mod linking;
 mod locality;
 mod machine_limits;
 mod native;
+mod optimised;
 mod pardon;
 mod queries;
 mod quorum;

@@ -13,6 +13,7 @@ from forms import Native, RunError, Sandboxed
 RATIOS = {
     "baseline": ("baseline", "native"),
     "total": ("resumable", "native"),
+    "tier": ("optimised", "native"),
     "compiler": ("clang", "native"),
     "engine": ("plain", "clang"),
     "nans": ("canonical", "plain"),
@@ -20,7 +21,7 @@ RATIOS = {
     "checkpoints": ("resumable", "metered"),
 }
 NATIVE_FORMS = ("native", "clang")
-SANDBOX_FORMS = ("plain", "canonical", "metered", "resumable")
+SANDBOX_FORMS = ("plain", "canonical", "metered", "optimised", "resumable")
 
 Round = dict[str, lockstep.Task]
 Row = dict[str, float]
@@ -55,7 +56,9 @@ def measure(name: str, args: argparse.Namespace) -> Row:
         if args.baseline:
             twin, work = args.baseline
             modules["baseline"] = Sandboxed(cleanup, work / name, twin, "resumable")
-        compiled = run_round({**modules}, None)
+        # The tier starts clang, which cannot run in lockstep.
+        compiled = run_round({it: modules[it] for it in modules if it != "optimised"}, None)
+        tier_compile_s = modules["optimised"].compile_alone() if "optimised" in modules else 0
         # The first round only sets the rates.
         rounds = [run_round({**natives, **modules}, None)]
         for _ in range(args.rounds):
@@ -65,6 +68,8 @@ def measure(name: str, args: argparse.Namespace) -> Row:
     row = summarise(rounds[1:] or rounds)
     row["compile_s"] = compiled["resumable"].cpu_s
     row["compile_s_per_mb"] = row["compile_s"] / (modules["resumable"].module_bytes / 1e6)
+    if "optimised" in modules:
+        row["tier_compile_s"] = tier_compile_s
     if args.baseline:
         row["compile_over_baseline"] = compiled["resumable"].cost() / compiled["baseline"].cost()
     return row
@@ -75,7 +80,8 @@ def print_row(name: str, row: Row) -> None:
 
 
 def print_figures(name: str, row: Row) -> None:
-    units = {"native_s": "s", "compile_s": "s", "compile_s_per_mb": "s/MB"}
+    units = {"native_s": "s", "compile_s": "s", "tier_compile_s": "s",
+             "compile_s_per_mb": "s/MB"}
     for column, value in row.items():
         print(f"figure {name}_{column} {value:.3f} {units.get(column, 'ratio')}")
 

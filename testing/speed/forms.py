@@ -83,6 +83,12 @@ class Sandboxed:
         self.requests.write(" ".join(self.further_args).encode() + b"\n")
         return task
 
+    def compile_alone(self) -> float:
+        """Compiles outside of any round. Returns the seconds that the optimising tier took."""
+        self.requests.write(b"\n")
+        self.finish()
+        return float(self.reply.split()[1])
+
     def finish(self) -> None:
         self.reply = self.replies.readline().decode().strip()
         if not self.reply.startswith(("ready", "success")):

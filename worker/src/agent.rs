@@ -36,6 +36,7 @@ mod state;
 mod status;
 mod tasks;
 mod throttle;
+mod tier;
 
 pub use self::event_loop::Stop;
 pub(crate) use self::job::NativeAllowance;

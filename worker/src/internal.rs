@@ -26,6 +26,16 @@ pub use crate::slots::native::{
     Control as NativeControl, NativeInput, NativeSpec, Runner as NativeRunner, RunnerOptions,
     Unavailable as NativeUnavailable, failure as native_failure, unpack_image,
 };
+pub use crate::slots::optimiser::{OptimiseSpec, Optimiser, OptimiserError};
+
+/// Isolates this process as for optimised code.
+///
+/// # Errors
+/// If any layer of the isolation is missing.
+#[cfg(target_os = "linux")]
+pub fn seal() -> std::io::Result<Vec<IsolationLayer>> {
+    crate::isolation::seal()
+}
 
 impl RawConfig {
     /// Adds signers of native jobs to the only project.

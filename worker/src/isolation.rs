@@ -16,6 +16,8 @@ use std::io;
 
 #[cfg(target_os = "linux")]
 use self::linux as system;
+#[cfg(target_os = "linux")]
+pub(crate) use self::linux::{confine_compiler, narrow_compiler, seal};
 #[cfg(all(unix, not(target_os = "linux")))]
 use self::other as system;
 #[doc(hidden)]

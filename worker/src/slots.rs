@@ -19,17 +19,21 @@ mod control_channel;
 mod frame;
 mod handshake;
 pub(crate) mod native;
+pub(crate) mod optimiser;
 mod process;
 mod run;
 mod run_folders;
 mod slot;
+pub(crate) mod tier;
 mod wire;
 
 #[cfg(target_os = "linux")]
 pub use self::cgroup::inspect_cgroup;
 pub use self::cgroup::{CgroupError, CgroupLimits, DelegatedCgroup, WorkerCgroups, current_cgroup};
 pub use self::child::slot_main;
-pub use self::command::{CompileLimits, InputFile, Priority, RunSpec, SlotCommand, SlotProgram};
+pub use self::command::{
+    CompileLimits, InputFile, Priority, RunSpec, SlotCommand, SlotProgram, TierMode,
+};
 #[doc(hidden)]
 pub use self::compat::*;
 pub use self::connection::SlotError;

@@ -22,6 +22,8 @@ mod proxy;
 #[cfg(target_os = "linux")]
 mod service;
 mod site;
+#[cfg(target_os = "linux")]
+mod tier;
 
 use manyhands_test_support::{browser, governed, grid, http, process, random};
 
@@ -38,6 +40,11 @@ fn main() -> std::process::ExitCode {
         installing::second_grid_announces_itself_and_can_be_undone,
         installing::full_disk_installs_nothing,
         mail::notice_waits_for_the_mail_server_across_a_crash,
+        tier::jobs::job_moves_to_the_tier_and_survives_crashes,
+        tier::jobs::long_unit_switches_midway_and_only_wasmtime_fails_it,
+        tier::jobs::units_stay_in_wasmtime_without_a_working_compiler,
+        tier::slots::sealed_slot_gets_its_files_from_the_worker_and_serves_one_job,
+        tier::slots::faulty_compiler_is_contained_and_leaves_no_code,
         cgroup::worker_creates_child_cgroups_and_removes_them,
         cgroup::doctor_reports_whether_the_cgroup_is_delegated,
         native::conda::environment_is_reproducible_and_has_its_own_prefix_and_glibc,

@@ -312,6 +312,7 @@ fn settings(config: &Config) -> Settings {
         public_invite: public_token.map(|token| Digest::of(token.as_str().as_bytes())),
         open_enrolment: config.open_enrolment,
         invalid_max: answers,
+        optimising_tier: config.optimising_tier,
         rest_base: to_span(rest),
         rest_max: to_span(rest_max),
         lease_min: to_span(config.heartbeat.saturating_mul(HEARTBEATS)),

@@ -142,6 +142,8 @@ pub struct LeaseGrant {
     pub inputs: Option<Digest>,
     /// The CPU time that the unit should take on this host, judging by the job's work counts.
     pub expected_cpu: Option<Span>,
+    /// Whether the host may use the optimising tier, if its owner has turned that on.
+    pub allows_tier: bool,
 }
 
 /// The reason why a host gets no work.

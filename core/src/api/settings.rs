@@ -40,6 +40,8 @@ pub struct Settings {
     pub lease_min: Span,
     /// The policy for how many of its requested leases a host gets.
     pub handing: LeaseSizing,
+    /// Whether hosts may use the optimising tier.
+    pub optimising_tier: bool,
 }
 
 impl Default for Settings {
@@ -54,6 +56,7 @@ impl Default for Settings {
             backoff_max: Span::minutes(5),
             lease_min: Span::ZERO,
             handing: LeaseSizing::Metered,
+            optimising_tier: true,
         }
     }
 }

@@ -7,6 +7,7 @@ pub(super) mod dispute_questions;
 pub(super) mod duplicates;
 pub(super) mod equivocation;
 pub(super) mod late;
+pub(super) mod optimised;
 pub(super) mod payment;
 pub(super) mod reused;
 pub(super) mod sampling;

@@ -146,6 +146,8 @@ pub struct Usage {
     /// The peak total size of the program's files. `None` if the run resumed a checkpoint, or the
     /// worker is older than 0.4.0. `ignored_seed` may then overlook file times.
     pub file_bytes_peak: Option<u64>,
+    /// Whether the optimising tier may have computed a part of the run.
+    pub is_optimised: bool,
 }
 
 /// The resumable state of a replica of a step program, as a blob.
@@ -207,6 +209,11 @@ impl Replica {
     #[must_use]
     pub fn usage(&self) -> Option<Usage> {
         self.result().map(|(_, usage, _)| usage)
+    }
+
+    /// Whether it has a result to which the optimising tier may have contributed.
+    pub(crate) fn is_optimised(&self) -> bool {
+        self.usage().is_some_and(|usage| usage.is_optimised)
     }
 
     /// The outputs; empty unless the program succeeded.

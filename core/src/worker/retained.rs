@@ -99,6 +99,7 @@ mod tests {
         LeaseGrant {
             inputs: None,
             expected_cpu: None,
+            allows_tier: false,
             replica: JobId(1).unit(7).replica(0),
             deadline_at: Timestamp(1),
             hard_deadline_at: Timestamp(1),

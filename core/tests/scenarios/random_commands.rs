@@ -342,9 +342,10 @@ fn pick<T: Copy>(from: &[T], at: u8) -> Option<T> {
     from.get(usize::from(at) % from.len().max(1)).copied()
 }
 
-/// Usually the correct result; otherwise a shared lie, a unique lie, an error or an abort.
+/// Usually the correct result; otherwise a shared lie, a unique lie, an error or an abort. A third
+/// of the results come from the optimising tier.
 fn outcome_of(number: u8, replica: ReplicaId) -> Outcome {
-    match number % 12 {
+    let mut outcome = match number % 12 {
         0..=6 => truth(),
         7 | 8 => lie(),
         9 => step_success(&format!("lie of {replica}")),
@@ -352,7 +353,11 @@ fn outcome_of(number: u8, replica: ReplicaId) -> Outcome {
         _ if number > 180 => host_error("disk full"),
         _ if number > 90 => Outcome::Returned,
         _ => Outcome::Aborted,
+    };
+    if let Outcome::Success { usage, .. } | Outcome::AppError { usage, .. } = &mut outcome {
+        usage.is_optimised = number / 12 % 3 == 1;
     }
+    outcome
 }
 
 proptest! {

@@ -21,6 +21,7 @@ const WORK: Usage = Usage {
     ignored_seed: false,
     had_enough_memory: false,
     file_bytes_peak: None,
+    is_optimised: false,
 };
 
 /// The grid has only two hosts. Both recompute the failed unit, and keep their earlier credit.

@@ -138,7 +138,7 @@ layouts! {
         Roster { connected, absent }
         Claimed { leased, taken }
         LeaseGrant { replica, deadline_at, hard_deadline_at, resume_from, replay, raised, inputs,
-            expected_cpu }
+            expected_cpu, allows_tier }
         Invite { token, role, group, uses_left, expires_at }
         Quota { share, jobs_max, units_max, stored_bytes_max }
         UnitId { job, index }
@@ -163,7 +163,7 @@ layouts! {
         Presence { host, slots, gives_back, cores }
         Proof { signature, path }
         Usage { cpu_ms, wall_ms, memory_bytes_peak, work, steps, ignored_seed, had_enough_memory,
-            file_bytes_peak }
+            file_bytes_peak, is_optimised }
         CheckpointRef { digest, step, bytes, state_hash }
         Output { name, digest, bytes, inline }
     }

@@ -16,6 +16,7 @@
 
 mod compat;
 pub mod embedding;
+pub mod internal;
 mod local_types;
 mod meter;
 mod nan;

@@ -10,17 +10,15 @@ mod emit;
 mod loops;
 mod strip;
 mod symbol;
-mod throwers;
 
 use manyhands_wasm::abi;
 use manyhands_wasm::features::FUNCTION_BYTES_MAX;
 use manyhands_wasm::info::{ModuleInfo, to_u32};
+use manyhands_wasm::internal::Throwers;
 use manyhands_wasm::refusal::{Location, Refusal};
 use manyhands_wasm::splice::{self, RawEntries, splice};
 use wasm_encoder::{CodeSection, ConstExpr, Encode, ExportKind, SectionId, ValType};
 use wasmparser::{ExternalKind, Payload};
-
-use self::throwers::Throwers;
 
 /// A module that counts its work.
 #[derive(Debug)]

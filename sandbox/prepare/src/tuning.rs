@@ -9,6 +9,7 @@ mod barrier;
 mod editor;
 mod induction;
 mod peephole;
+pub(crate) mod products;
 mod scheduling;
 mod stack_arguments;
 
@@ -30,7 +31,9 @@ const IS_X86: bool = cfg!(target_arch = "x86_64");
 /// A [`Refusal`] if `prepared` is malformed.
 pub fn tune(prepared: &[u8]) -> Result<Vec<u8>, Refusal> {
     let options = Options { branches_on_nan: IS_X86, has_wide_arithmetic: true };
-    let wasm = edit_functions(prepared, |code, editor| peephole::rewrite(code, editor, options))?;
+    let with_forms = if IS_X86 { products::add_product_forms(prepared)? } else { None };
+    let wasm = with_forms.as_deref().unwrap_or(prepared);
+    let wasm = edit_functions(wasm, |code, editor| peephole::rewrite(code, editor, options))?;
     let wasm = edit_functions(&wasm, scheduling::add_barriers)?;
     Ok(if IS_X86 { stack_arguments::widen(&wasm)?.unwrap_or(wasm) } else { wasm })
 }

@@ -2,7 +2,12 @@
 //!
 //! It gives the usual terms to released names that cannot be changed.
 
+#[cfg(not(target_family = "wasm"))]
+pub mod tier;
+
 use crate::diagnostics::Diagnostics;
+#[cfg(not(target_family = "wasm"))]
+pub use crate::file_access::{Broker, FileAccess, file_size, use_broker};
 use crate::unit::{GuestEnvironment, Unit};
 
 impl Diagnostics {

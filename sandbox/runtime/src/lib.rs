@@ -19,6 +19,8 @@ mod errno;
 #[cfg(not(target_family = "wasm"))]
 pub mod eviction;
 mod failure;
+#[cfg(not(target_family = "wasm"))]
+mod file_access;
 mod files;
 pub mod guest;
 mod host;

@@ -6,17 +6,21 @@ mod check;
 mod checkpointer;
 mod code_cache;
 mod control;
-mod engine;
+mod cpu_clock;
+pub(crate) mod engine;
 mod events;
 #[cfg(target_os = "linux")]
 mod huge_pages;
 mod instance;
 mod linker;
 mod profiler;
-mod program;
+pub(crate) mod program;
+pub(crate) mod race;
 mod run;
 mod state;
+mod stepper;
 mod store;
+pub(crate) mod tier;
 mod warm;
 
 pub use self::backtrace::describe_stack;

@@ -99,6 +99,7 @@ impl Output {
 
 /// The resources that a run used.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct Usage {
     /// CPU time of the guest, in milliseconds.
     pub cpu_ms: u64,
@@ -120,4 +121,6 @@ pub struct Usage {
     pub had_enough_memory: bool,
     /// Whether the run continued a checkpoint, which does not record that file times were read.
     pub is_resumed: bool,
+    /// Whether the optimising tier computed a part of the run.
+    pub is_optimised: bool,
 }

@@ -1,10 +1,11 @@
 //! Differential testing of the sandbox: runs the same guests in several ways, and compares results.
 //!
 //! The sandbox promises equal bytes on every machine, which relies on its compiler implementing
-//! WebAssembly correctly everywhere. This crate tests that by comparing three *machines*:
+//! WebAssembly correctly everywhere. This crate tests that by comparing four *machines*:
 //!
 //! - Cranelift's native code, which workers use;
 //! - Pulley, wasmtime's interpreter, which implements every instruction independently;
+//! - the optimising tier, whose code comes from LLVM (`internal::tier`);
 //! - this program built for aarch64 and run in an emulator (`second-isa.sh`).
 //!
 //! [`corpus`] provides the [`Case`]s, [`run_cases`] produces their [`CaseResult`]s, and [`Table`]
@@ -12,6 +13,7 @@
 
 mod case;
 pub mod corpus;
+pub mod internal;
 mod machine;
 mod result;
 mod table;

@@ -53,12 +53,20 @@ pub fn run_cases<C>(sandbox: &Sandbox, cases: C) -> io::Result<Vec<(String, Case
 where
     C: Iterator<Item = Case> + Send,
 {
-    let cases = Mutex::new(cases.enumerate());
-    let next_case = || cases.lock().ok()?.next();
+    map_in_parallel(cases, |case| (case.name.clone(), run_case(sandbox, case)))
+}
+
+/// Maps `items` on all cores, in threads that can run guests, and keeps their order.
+pub(crate) fn map_in_parallel<I: Iterator + Send, T: Send>(
+    items: I,
+    map: impl Fn(I::Item) -> T + Sync,
+) -> io::Result<Vec<T>> {
+    let items = Mutex::new(items.enumerate());
+    let next_item = || items.lock().ok()?.next();
     let run_loop = || {
         let mut results = Vec::new();
-        while let Some((index, case)) = next_case() {
-            results.push((index, case.name.clone(), run_case(sandbox, case)));
+        while let Some((index, item)) = next_item() {
+            results.push((index, map(item)));
         }
         results
     };
@@ -75,6 +83,6 @@ where
         }
         Ok(merged)
     })?;
-    merged.sort_unstable_by_key(|&(index, _, _)| index);
-    Ok(merged.into_iter().map(|(_, name, result)| (name, result)).collect())
+    merged.sort_unstable_by_key(|&(index, _)| index);
+    Ok(merged.into_iter().map(|(_, result)| result).collect())
 }

@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, Parser, ValueEnum};
+use manyhands_twin::internal::{specification, tier};
 use manyhands_twin::{Case, CaseResult, Machine, Table, corpus, run_cases, unprepared};
 
 type Failure = Box<dyn std::error::Error>;
@@ -47,6 +48,13 @@ enum Cli {
         to: PathBuf,
         /// Modules to run instead of the corpus
         modules: Vec<PathBuf>,
+    },
+    /// Compare the optimising tier with native code, and fail if any case differs
+    Tier {
+        #[command(flatten)]
+        selection: Selection,
+        /// Scripts of WebAssembly's specification to run instead of the corpus
+        scripts: Vec<PathBuf>,
     },
     /// Run a resumable program from one checkpoint to the next
     Segment(segment::Segment),
@@ -133,6 +141,7 @@ fn run(cli: Cli) -> Result<ExitCode, Failure> {
                 fs::write(path, case.wasm)?;
             }
         }
+        Cli::Tier { selection, scripts } => return compare_tier(&selection, &scripts),
         Cli::Segment(segment) => segment.run()?,
         Cli::Serve(serve) => serve.run()?,
         Cli::Compare { lists, show, host_errors_max } => {
@@ -167,6 +176,24 @@ fn compare(lists: &[String], show: usize, host_errors_max: usize) -> Result<Exit
         Ok::<_, Failure>((name.to_owned(), read_list(Path::new(file))?))
     };
     let table = Table::new(lists.iter().map(read).collect::<Result<_, _>>()?);
+    print_table(&table, show, host_errors_max)
+}
+
+fn compare_tier(selection: &Selection, scripts: &[PathBuf]) -> Result<ExitCode, Failure> {
+    let mut cases = Vec::new();
+    for path in scripts {
+        let name = path.file_stem().unwrap_or_default().to_string_lossy();
+        let parsed = specification::cases(&name, &fs::read_to_string(path)?);
+        cases.extend(parsed.map_err(|error| format!("{}: {error}", path.display()))?);
+    }
+    let control_flow = selection.seeds.clone().map(corpus::control_flow);
+    let corpus =
+        selection.cases().chain(control_flow.filter(|it| it.name.starts_with(&selection.only)));
+    let corpus = corpus.take(if scripts.is_empty() { usize::MAX } else { 0 });
+    print_table(&tier::compare(corpus.chain(cases))?, 20, 0)
+}
+
+fn print_table(table: &Table, show: usize, host_errors_max: usize) -> Result<ExitCode, Failure> {
     let mut out = io::stdout().lock();
     writeln!(out, "{table}")?;
     for difference in table.differences().take(show) {

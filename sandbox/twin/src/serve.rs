@@ -3,15 +3,21 @@
 use std::fs;
 use std::io::{self, Write as _};
 use std::path::PathBuf;
+use std::time::{Duration, Instant};
 
 use clap::{Args, ValueEnum};
 use manyhands_passes::resumable;
-use manyhands_prepare::{prepare, tune, without_metering};
-use manyhands_sandbox::{BenchmarkSandbox, Control, Sandbox, run};
+use manyhands_prepare::{Prepared, prepare, tune, without_metering};
+use manyhands_sandbox::internal::tier::Callees;
+use manyhands_sandbox::{BenchmarkSandbox, Control, Program, Sandbox, Unit, run};
 use manyhands_twin::CaseResult;
+use manyhands_twin::internal::tier;
 
 use crate::Failure;
 use crate::unit_args::UnitArgs;
+
+/// The CPU time that is sampled for the tier. A worker samples for longer.
+const PROFILE_MS: u64 = 4_000;
 
 /// Prints `ready`, and then answers each line of standard input with one line. The first request
 /// compiles the module. Each later one runs the unit, with the line's words as further arguments,
@@ -38,12 +44,14 @@ enum Form {
     Metered,
     /// With checkpoints
     Resumable,
+    /// With the optimising tier
+    Optimised,
 }
 
 impl Serve {
     pub(crate) fn run(self) -> Result<(), Failure> {
         let (mut module, unit) = (fs::read(&self.module)?, self.unit.load()?);
-        if self.form == Form::Resumable {
+        if matches!(self.form, Form::Resumable | Form::Optimised) {
             module = resumable::transform(&module, resumable::STEP_WORK)?;
         }
         let mut requests = io::stdin().lines();
@@ -51,6 +59,7 @@ impl Serve {
         requests.next().transpose()?;
 
         let prepared = prepare(&module)?;
+        let mut compiling = Duration::ZERO;
         let program = match self.form {
             Form::Plain => BenchmarkSandbox::plain()?.load(&tune(&module)?)?,
             Form::Canonical => {
@@ -59,8 +68,9 @@ impl Serve {
             Form::Metered | Form::Resumable => {
                 Sandbox::new(None)?.load(&prepared.digest, || Ok(prepared.bytes))?
             }
+            Form::Optimised => optimise(&prepared, &unit, &mut compiling)?,
         };
-        writeln!(io::stdout(), "ready")?;
+        writeln!(io::stdout(), "ready {}", compiling.as_secs_f64())?;
         for request in requests {
             let mut unit = unit.clone();
             unit.args.extend(request?.split_whitespace().map(str::to_owned));
@@ -71,4 +81,30 @@ impl Serve {
         }
         Ok(())
     }
+}
+
+/// Samples `unit`, and compiles the hot functions. Sets `compiling` to the wall time of the latter.
+fn optimise(
+    prepared: &Prepared,
+    unit: &Unit,
+    compiling: &mut Duration,
+) -> Result<Program, Failure> {
+    let mut program = Sandbox::new(None)?.load(&prepared.digest, || Ok(prepared.bytes.clone()))?;
+    program.set_sampled(true);
+    let mut cpu_ms = 0;
+    while cpu_ms < PROFILE_MS {
+        cpu_ms += run(&program, unit.clone(), Control::default()).usage.cpu_ms.max(1);
+    }
+    let profile = program.take_profile().ok_or("this system has no profiler")?;
+    let (hot, started_at) = (profile.hot().map(|(index, _)| index).collect(), Instant::now());
+    let (ir, bridged) = Sandbox::for_tier(None)?.translate(
+        &prepared.digest,
+        &prepared.bytes,
+        (&hot, Callees::Small),
+    )?;
+    let mut program = bridged.with_code(&tier::compile([ir.as_str()])?.concat())?;
+    *compiling = started_at.elapsed();
+    // A worker goes on sampling.
+    program.set_sampled(true);
+    Ok(program)
 }

@@ -9,6 +9,7 @@ pub mod checkpointable;
 pub mod features;
 pub mod info;
 pub mod interface;
+pub mod internal;
 pub mod legacy;
 pub mod lines;
 pub mod names;

@@ -31,6 +31,7 @@ fn main() -> Result<(), Failure> {
     peer_messages()?;
     stream()?;
     slot()?;
+    object_file()?;
     jobs()?;
     manifest()?;
     evidence()?;
@@ -45,6 +46,30 @@ fn write(target: &str, name: &str, bytes: &[u8]) -> Result<(), Failure> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("seeds").join(target);
     fs::create_dir_all(&folder)?;
     Ok(fs::write(folder.join(name), bytes)?)
+}
+
+/// An entry point with one relocation, as the tier's compiler writes them.
+fn object_file() -> Result<(), Failure> {
+    use object::write::{Object, Relocation, StandardSection, Symbol, SymbolSection};
+    use object::{RelocationEncoding, RelocationFlags, RelocationKind, SymbolFlags};
+    let (format, architecture) = (object::BinaryFormat::Elf, object::Architecture::X86_64);
+    let mut file = Object::new(format, architecture, object::Endianness::Little);
+    let text = file.section_id(StandardSection::Text);
+    file.append_section_data(text, &[0; 8], 16);
+    let symbol = file.add_symbol(Symbol {
+        name: b"step".to_vec(),
+        value: 0,
+        size: 8,
+        kind: object::SymbolKind::Text,
+        scope: object::SymbolScope::Linkage,
+        weak: false,
+        section: SymbolSection::Section(text),
+        flags: SymbolFlags::None,
+    });
+    let (kind, encoding) = (RelocationKind::Relative, RelocationEncoding::Generic);
+    let flags = RelocationFlags::Generic { kind, encoding, size: 32 };
+    file.add_relocation(text, Relocation { offset: 2, symbol, addend: -4, flags })?;
+    write("slot", "object", &file.write()?)
 }
 
 fn seed(target: &str, name: &str, message: &impl Message) -> Result<(), Failure> {

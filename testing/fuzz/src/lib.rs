@@ -58,7 +58,11 @@ pub fn module(bytes: &[u8]) {
         // A marker in the input comes first, and takes precedence.
         let mut marked = bytes.to_vec();
         manyhands_passes::resumable::mark_for_sparse_polls(&mut marked, &[]);
-        drop(manyhands_passes::resumable::transform(&marked, 100));
+        let resumable = manyhands_passes::resumable::transform(&marked, 100);
+        if let Ok(steps) = resumable.and_then(|it| manyhands_prepare::prepare(&it)) {
+            let hot = (0..100).step_by(1 + bytes.len() % 2).collect();
+            drop(manyhands_tier::translate(&steps.bytes, &hot, manyhands_tier::Callees::None));
+        }
         let again = manyhands_prepare::prepare(&once.bytes).map(|again| again.bytes);
         assert_eq!(again, Ok(once.bytes));
     }
@@ -97,8 +101,9 @@ pub fn work(bytes: &[u8]) {
     }
 }
 
-/// Messages from slots, and the input keys in leases.
+/// Messages from slots, the output of the tier's compiler, and the input keys in leases.
 pub fn slot(bytes: &[u8]) {
+    drop(manyhands_tier::Object::link(bytes).map(|object| object.into_image(1 << 40)));
     drop(convert::slot_note(bytes));
     check_parse(bytes, |lease: v1::Lease| convert::input_keys(&lease));
 }

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use manyhands_prepare::prepare;
 use manyhands_worker::isolation::AllowedPaths;
 use manyhands_worker::sandbox::{AppError, HostError, Limits, Outcome, Output, RunReport};
-use manyhands_worker::slots::{Priority, RunSpec, Slot, SlotCommand};
+use manyhands_worker::slots::{Priority, RunSpec, Slot, SlotCommand, TierMode};
 use tempfile::TempDir;
 
 /// The command for a lowest-priority slot that may read and write `folder`.
@@ -56,6 +56,7 @@ pub fn run_spec(folder: &Path, wasm: &[u8]) -> RunSpec {
         halt: None,
         compile: None,
         image: None,
+        tier: TierMode::Off,
     }
 }
 

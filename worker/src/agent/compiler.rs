@@ -247,7 +247,10 @@ impl CompilerTask {
                 Some(SlotEvent::Ended(report)) => return self.on_finished(module, report).await,
                 Some(SlotEvent::Killed) => return Err(killed()),
                 Some(
-                    SlotEvent::Started { .. } | SlotEvent::Preview(_) | SlotEvent::Checkpointed(_),
+                    SlotEvent::Started { .. }
+                    | SlotEvent::Preview(_)
+                    | SlotEvent::Profile(_)
+                    | SlotEvent::Checkpointed(_),
                 )
                 | None => {}
             }

@@ -82,6 +82,8 @@ impl Agent {
         let may_compile = allowed > 0 && self.machine.has_memory_for(None);
         let percent = if may_compile { self.machine.governor.decision.cpu_percent } else { 0 };
         self.machine.pool.compiler.throttle(DutyCycle::percent(percent));
+        let is_compiling = self.machine.pool.compiler.memory_bytes().is_some();
+        self.machine.tier.throttle(DutyCycle::percent(if is_compiling { 0 } else { percent }));
         if running == 0 {
             self.machine.governor.probe.set_computing(false);
         }

@@ -88,6 +88,7 @@ impl Agent {
                 runs::on_slot_event(slot, event, projects, machine);
                 Ok(())
             }
+            () = machine.tier.finish_compilation() => Ok(()),
             () = machine.governor.due() => {
                 self.govern();
                 self.report_state();

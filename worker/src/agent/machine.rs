@@ -15,6 +15,7 @@ use super::pilot::Pilot;
 use super::pool::{SlotPool, slot_folder};
 use super::remote_consent::Remote;
 use super::throttle::DutyCycle;
+use super::tier::Tier;
 use crate::clock;
 use crate::config::Config;
 use crate::control::snapshot::LastError;
@@ -46,6 +47,7 @@ pub(crate) struct MachineParts {
 pub(crate) struct Machine {
     pub(super) config: Config,
     pub(super) pool: SlotPool,
+    pub(super) tier: Tier,
     /// The layers of OS-level isolation that slots lack.
     pub(super) missing_isolation: Vec<String>,
     /// A random id that distinguishes this process from others with the same keys.
@@ -155,6 +157,7 @@ impl Machine {
                 slots,
                 config.slot_memory_bytes,
             ),
+            tier: Tier::new(&config, &slot_command, &parts.missing_isolation),
             missing_isolation: parts.missing_isolation,
             process_id,
             assignments: vec![None; slots],
@@ -271,7 +274,9 @@ impl Machine {
     /// Whether the memory suffices for the assigned programs, the compiler and one `further`
     /// program. Nothing waits on an empty machine, since no memory would become free.
     pub(super) fn has_memory_for(&self, further: Option<u64>) -> bool {
-        let sizes = || self.program_sizes().chain(self.pool.compiler.memory_bytes()).chain(further);
+        // The tier's compiler waits for the other one.
+        let compiler = self.pool.compiler.memory_bytes().or_else(|| self.tier.memory_bytes());
+        let sizes = || self.program_sizes().chain(compiler).chain(further);
         sizes().count() <= 1 || self.config.memory_budget().admits(sizes())
     }
 

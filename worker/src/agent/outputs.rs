@@ -65,6 +65,7 @@ pub(super) async fn report(
         ignored_seed: run.usage.ignored_seed,
         had_enough_memory: run.usage.had_enough_memory,
         file_bytes_peak: (!run.usage.is_resumed).then_some(run.usage.file_bytes_peak),
+        is_optimised: run.usage.is_optimised,
     };
     let stderr = if job.program().is_some() { run.log } else { native::without_noise(&run.log) };
     let logs = Logs::new(&stderr, &run.stdout_tail);

@@ -17,7 +17,7 @@ use super::source::FetchError;
 use crate::clock;
 use crate::config::Config;
 use crate::slots::native::{NativeInput, NativeSpec};
-use crate::slots::{InputFile, RunSpec};
+use crate::slots::{InputFile, RunSpec, TierMode};
 
 /// Why a lease cannot run.
 #[derive(Debug, thiserror::Error)]
@@ -114,6 +114,7 @@ pub(super) fn build(
         }),
         compile: None,
         image: program.image.clone(),
+        tier: TierMode::Off,
     })))
 }
 

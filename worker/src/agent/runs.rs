@@ -4,16 +4,20 @@
 
 use std::collections::BTreeSet;
 
+use manyhands_core::base::id::ReplicaId;
 use manyhands_core::base::time::Span;
 use manyhands_core::internal::RunDuration;
 use manyhands_core::schedule::share;
 use manyhands_core::worker::protocol::{Failure, FailureKind, RunEvent};
-use manyhands_sandbox::Outcome;
+use manyhands_sandbox::{Outcome, RunReport};
 
 use super::machine::{Assignment, Machine, ProjectIndex, RunState, SlotMode};
 use super::pool::slot_folder;
 use super::project::Project;
+use super::resources::Native;
+use super::run_spec::Spec;
 use super::state::Agent;
+use super::tier::Sequel;
 use super::{failure, run_spec};
 use crate::slots::SlotEvent;
 
@@ -73,7 +77,7 @@ fn start_run(slot: usize, project: &mut Project, machine: &mut Machine) -> bool 
     project.science.on_run_started(replica.unit.job);
     machine.resume(slot);
     match run_spec::build(&run, &slot_folder(&machine.slots_folder, slot), &machine.config) {
-        Ok(spec) => {
+        Ok(mut spec) => {
             let expected = project.protocol.run_time().average().unwrap_or(RUN_TIME_GUESS);
             let charge = machine.shares.begin(&project.index, expected);
             let draft = run.job.manifest.draft();
@@ -81,6 +85,8 @@ fn start_run(slot: usize, project: &mut Project, machine: &mut Machine) -> bool 
                 run_spec::limits(draft, run.grant.lease.raised_limits()).memory_bytes;
             let assignment = Assignment::new(project.index, replica, memory_bytes, charge);
             machine.assign(slot, assignment, draft.app.kind.cores().into());
+            let sandboxed = if let Spec::Sandboxed(spec) = &mut spec { Some(spec) } else { None };
+            machine.tier.start(slot, sandboxed.map(Box::as_mut), &run);
             machine.pool.run(slot, spec);
         }
         Err(error) => {
@@ -112,12 +118,17 @@ pub(super) fn on_slot_event(
             if step > 0 {
                 tracing::info!(slot, step, "resumed from a checkpoint");
             }
+            machine.tier.on_started(slot);
             RunEvent::Started
         }
         SlotEvent::Progress { ppm, cpu_ms, .. } => {
             machine.record_cpu_time(slot, cpu_ms);
+            if machine.tier.on_progress(slot, Span(cpu_ms)) {
+                machine.pool.drain(slot);
+            }
             RunEvent::Progress(ppm, Span(cpu_ms))
         }
+        SlotEvent::Profile(profile) => return machine.tier.on_profile(slot, profile),
         SlotEvent::Checkpointed(checkpointed) => {
             if matches!(machine.modes[slot], SlotMode::Saving(_)) {
                 machine.suspend(slot);
@@ -133,23 +144,34 @@ pub(super) fn on_slot_event(
             machine.record_cpu_time(slot, run.usage.cpu_ms);
             project.computed_ms = project.computed_ms.saturating_add(run.usage.cpu_ms);
             project.on_run(replica, RunDuration(Span(run.usage.wall_ms)));
-            match run.outcome {
-                Outcome::Drained(checkpointed) => {
-                    project.on_run(replica, RunEvent::Checkpointed(checkpointed.path));
-                    RunEvent::Stopped
-                }
-                Outcome::HostError(error) => {
-                    machine.clear_folder(slot);
-                    RunEvent::Failed(failure::from_run(&error))
-                }
-                Outcome::Success(_) | Outcome::AppError(_) | Outcome::Halted(_) => {
-                    RunEvent::Finished(Box::new(run))
-                }
-            }
+            final_event(slot, run, (project, replica), machine)
         }
     };
     if matches!(event, RunEvent::Stopped | RunEvent::Failed(_)) {
         machine.free(slot);
     }
     project.on_run(replica, event);
+}
+
+/// The event that ends a run for its state machine.
+fn final_event(
+    slot: usize,
+    mut run: RunReport,
+    (project, replica): (&mut Project, ReplicaId),
+    machine: &mut Machine,
+) -> RunEvent<Native> {
+    let event = match (machine.tier.on_ended(slot, &mut run), &run.outcome) {
+        (Sequel::Resume, _) => return RunEvent::Stopped,
+        (Sequel::Repeat, _) => RunEvent::Failed(Failure::new(FailureKind::Optimised, &"")),
+        (Sequel::Accept, Outcome::HostError(error)) => RunEvent::Failed(failure::from_run(error)),
+        (Sequel::Accept, Outcome::Drained(checkpointed)) => {
+            project.on_run(replica, RunEvent::Checkpointed(checkpointed.path.clone()));
+            return RunEvent::Stopped;
+        }
+        (Sequel::Accept, Outcome::Success(_) | Outcome::AppError(_) | Outcome::Halted(_)) => {
+            return RunEvent::Finished(Box::new(run));
+        }
+    };
+    machine.clear_folder(slot);
+    event
 }

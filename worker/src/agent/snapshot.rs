@@ -39,6 +39,8 @@ impl Agent {
         let projects: Vec<_> = self.projects.iter().map(|it| self.project_summary(it)).collect();
         let first = projects.first().cloned().unwrap_or_default();
         let sites = self.projects.iter().filter_map(|it| it.site.summary(it.index.0, &it.title()));
+        let assignments = &self.machine.assignments;
+        let busy = (0..assignments.len()).filter(|slot| assignments[*slot].is_some());
         Snapshot {
             version: VERSION,
             at_ms: clock::now().0,
@@ -53,6 +55,7 @@ impl Agent {
                 .collect(),
             held: self.backlog(),
             compiling: self.machine.pool.compiler.progress(),
+            tier: self.machine.tier.summary(busy),
             sensors: sensors.collect(),
             blind: governor.inactive_rules(),
             missing_isolation: self.machine.missing_isolation.clone(),
@@ -174,7 +177,7 @@ fn submitter(job: &JobDescription) -> String {
     }
 }
 
-/// Explains why this host computes a unit. Hosts never learn which replicas are audits.
+/// Explains why this host computes a unit. It never says that a replica is an audit.
 fn explain_lease(lease: &LeaseGrant) -> String {
     let unit = lease.replica.unit.index;
     if is_unnumbered(lease.replica) {
@@ -223,6 +226,7 @@ mod tests {
         let grant = LeaseGrant {
             inputs: None,
             expected_cpu: None,
+            allows_tier: false,
             replica,
             deadline_at: Timestamp(1),
             hard_deadline_at: Timestamp(2),

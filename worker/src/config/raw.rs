@@ -59,6 +59,9 @@ pub struct RawConfig {
     /// Larger checkpoints are not uploaded. Default: "16 MiB".
     #[serde(deserialize_with = "quantity::size")]
     pub checkpoint_upload_max: Option<u64>,
+    /// Whether long jobs may run as code from LLVM, which is faster, but less hardened than
+    /// wasmtime. Default: false.
+    pub optimising_tier: Option<bool>,
     /// Whether to search the local network if no known coordinator address responds. The query
     /// reveals that this machine is looking for a grid, but not for which one. Default: true.
     pub lan: Option<bool>,

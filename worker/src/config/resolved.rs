@@ -33,6 +33,7 @@ const MEMORY_BYTES_GUESS: u64 = 1 << 30;
 
 /// A worker's complete, validated configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "the settings are independent")]
 pub struct Config {
     /// The projects to compute for: at least one, each with a different coordinator.
     pub projects: Vec<ProjectConfig>,
@@ -57,6 +58,8 @@ pub struct Config {
     pub checkpoint_interval: Span,
     /// Larger checkpoints are not uploaded.
     pub checkpoint_upload_bytes_max: u64,
+    /// Whether the machine's owner has turned the optimising tier on.
+    pub optimising_tier: bool,
     /// The time limit for a graceful shutdown.
     pub drain_grace: Span,
     /// Whether to search the local network if no known coordinator address responds.
@@ -121,6 +124,7 @@ impl Config {
             cache_bytes_max: raw.cache_max.unwrap_or(4 << 30),
             checkpoint_interval: raw.checkpoint_interval.unwrap_or(Span::seconds(30)),
             checkpoint_upload_bytes_max: raw.checkpoint_upload_max.unwrap_or(16 << 20),
+            optimising_tier: raw.optimising_tier.unwrap_or(false),
             drain_grace: raw.drain_grace.unwrap_or(Span::seconds(20)),
             lan: raw.lan.unwrap_or(true),
             choose_after: (raw.chooses != Some(false))

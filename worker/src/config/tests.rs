@@ -66,6 +66,7 @@ fn every_key_is_parsed() {
         cache_bytes_max: 1 << 30,
         checkpoint_interval: Span::seconds(5),
         checkpoint_upload_bytes_max: 1 << 20,
+        optimising_tier: false,
         drain_grace: Span::seconds(2),
         lan: false,
         choose_after: Some(Span::minutes(7)),

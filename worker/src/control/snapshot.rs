@@ -14,6 +14,7 @@ mod reason;
 mod sharing;
 mod site;
 mod text;
+mod tier;
 
 #[doc(hidden)]
 pub use {
@@ -27,6 +28,7 @@ pub use self::project::{Coordinator, Credit, ProjectSummary, Showcase};
 pub use self::reason::ReasonSummary;
 pub use self::sharing::{Exchanged, Sharing};
 pub use self::site::{Notice, SiteSummary};
+pub use self::tier::{TierProgram, TierState, TierSummary};
 
 /// The format version. Removing a field or changing its meaning increments it; adding one does not.
 pub const VERSION: u32 = 1;
@@ -60,6 +62,9 @@ pub struct Snapshot {
     /// The compilation in progress, if any.
     #[serde(default)]
     pub compiling: Option<Compiling>,
+    /// The optimising tier, if it is turned on.
+    #[serde(default)]
+    pub tier: Option<TierSummary>,
     /// The last failure of this machine since the worker started, such as a full disk.
     #[serde(default)]
     pub last_error: Option<LastError>,

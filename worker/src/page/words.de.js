@@ -196,6 +196,10 @@ export default {
     "Upload-Limit pro Sekunde (etwa 1 MiB; half steht für die halbe Geschwindigkeit)",
   "Programs to run at once (a number, or auto for one per core; --slots overrides this)":
     "Gleichzeitige Programme (eine Zahl, oder auto für eines pro Kern; --slots hat Vorrang)",
+  ["Optimising tier: long jobs run faster, but in a less hardened sandbox, inside a process "
+    + "that can open no file or connection"]:
+    "Optimierung: Lange Jobs laufen schneller, aber in einer weniger gehärteten Sandbox, in einem "
+    + "Prozess, der keine Datei und keine Verbindung öffnen kann",
   "Fixed address for this page (such as 127.0.0.1:7655)":
     "Feste Adresse dieser Seite (etwa 127.0.0.1:7655)",
   "off: no sharing": "off: mit niemandem",

@@ -4,13 +4,14 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Display;
 use std::fs::{self, File};
-use std::io;
+use std::io::{self, Read as _};
 use std::path::Path;
 use std::sync::Arc;
 
 use manyhands_core::base::digest::Digest;
 use manyhands_core::job::private::InputKey;
 use manyhands_proto::private::Cipher;
+use manyhands_sandbox::internal::{FileAccess, file_size};
 use manyhands_sandbox::{
     Content, HostError, HostErrorKind, Input, Output, Program, Unit, WarmImage,
 };
@@ -110,7 +111,7 @@ impl SlotCache {
 }
 
 fn open_image(program: &Program, unit: &Unit, image: &Path) -> Option<WarmImage> {
-    WarmImage::open(program, unit, File::open(image).ok()?).ok()
+    WarmImage::open(program, unit, FileAccess::Read.open(image).ok()?).ok()
 }
 
 /// Creates an in-memory file, so that private data never reaches the disk.
@@ -132,12 +133,16 @@ fn read_input(file: &InputFile, bytes_left: u64) -> Result<Input, HostError> {
     let input_error = |cause: &dyn Display| {
         HostError::new(HostErrorKind::Input, format!("`{guest_path}`: {cause}"))
     };
-    let size = fs::metadata(host_path).map_err(|e| input_error(&e))?.len();
+    let file = FileAccess::Read.open(host_path).map_err(|e| input_error(&e))?;
+    let size = file_size(&file).map_err(|e| input_error(&e))?;
     if size > bytes_left {
         let message = format!("the unit's inputs exceed the limit of {INPUT_BYTES_MAX} bytes");
         return Err(input_error(&message));
     }
-    let blob = fs::read(host_path).map_err(|e| input_error(&e))?;
+    let mut blob = Vec::new();
+    blob.try_reserve_exact(usize::try_from(size).unwrap_or(usize::MAX))
+        .map_err(|e| input_error(&e))?;
+    file.take(size).read_to_end(&mut blob).map_err(|e| input_error(&e))?;
     let input = match key {
         Some(key) => {
             let is_intact = Digest::of(&blob).as_bytes() == digest;

@@ -19,16 +19,19 @@ use std::thread;
 use std::time::Duration;
 
 use manyhands_proto::internal::{SlotReplyFrame, SlotRequest, SlotRequestFrame};
+use manyhands_proto::slot::v1;
+use manyhands_sandbox::internal::FileAccess;
 use manyhands_sandbox::{
     CheckpointPlan, Content, Control, GUEST_THREAD_STACK_BYTES, HostError, HostErrorKind, Input,
-    Outcome, Output, Program, Requests, RunReport, Sandbox, Unit, run_here,
+    Outcome, Output, Program, Requests, RunEvent, RunReport, Sandbox, Unit, run_here,
 };
 
-use crate::isolation::{self, AllowedPaths};
+use crate::isolation::{self, AllowedPaths, IsolationLayer};
 use crate::slots::cache::SlotCache;
-use crate::slots::command::{InputFile, RunSpec};
+use crate::slots::command::{InputFile, RunSpec, TierMode};
 use crate::slots::control_channel::ControlChannel;
-use crate::slots::{frame, handshake, native, process as system, wire};
+use crate::slots::handshake::{self, Confinement};
+use crate::slots::{frame, native, process as system, tier, wire};
 
 /// The number of compiled modules that stay loaded.
 const PROGRAMS_MAX: usize = 4;
@@ -56,33 +59,28 @@ fn serve() -> io::Result<()> {
     let system::ChildPipes { request_pipe, reply_pipe, mut control_pipe } = system::open_pipes()?;
     let mut request_pipe = BufReader::new(request_pipe);
     let reply_pipe = ReplyPipe(Arc::new(Mutex::new(reply_pipe)));
-    let confinement = match next_request(&mut request_pipe)? {
-        Some(SlotRequest::Setup(setup)) => {
-            if setup.lowest_priority {
-                system::lower_priority()?;
-            }
-            handshake::confinement(&setup)
-        }
+    let setup = match next_request(&mut request_pipe)? {
+        Some(SlotRequest::Setup(setup)) => setup,
+        Some(SlotRequest::Optimise(order)) => return tier::become_compiler(&order).map(drop),
         Some(_) => return Err(io::Error::other("bug: a program's process was not set up")),
         None => return Ok(()),
     };
-    let sandbox = Sandbox::new(Some(&confinement.compiled_folder)).map_err(io::Error::other)?;
+    if setup.lowest_priority {
+        system::lower_priority()?;
+    }
     // No guest data has been read yet, and no other thread exists that isolation would miss.
-    let layers = isolation::apply(&confinement.initial)?;
+    let (runner, layers) = match setup.optimised_module.is_empty() {
+        true => Runner::isolated(&setup)?,
+        false => Runner::sealed(&setup, &control_pipe)?,
+    };
     let ready = handshake::ready_reply(std::env::consts::ARCH, &layers);
     let channel = Arc::new(ControlChannel::default());
     let (narrowed_tx, narrowed) = mpsc::channel();
-    let loaded = VecDeque::new();
-    let cache = SlotCache::default();
-    let runs_guests = isolation::CAN_NARROW
-        || !confinement.narrowed.writable.contains(&confinement.compiled_folder);
-    let narrowed_paths = Some(confinement.narrowed.clone());
-    let runner = Runner { sandbox, loaded, cache, narrowed_paths, runs_guests };
-    let startup = Startup { ready, narrowed };
+    let (startup, narrowed_paths) = (Startup { ready, narrowed }, runner.narrowed_paths.clone());
     start_guest_thread(runner, startup, request_pipe, Arc::clone(&channel), reply_pipe.clone())?;
     // An escaped guest controls all threads, so each must give up write access to compiled code.
     // This thread never needs it, and the guest thread gives it up before its first guest.
-    isolation::narrow(&confinement.narrowed)?;
+    narrowed_paths.iter().try_for_each(isolation::narrow)?;
     narrowed_tx.send(()).map_err(io::Error::other)?;
     if let Some(report) = channel.listen(&mut control_pipe)? {
         reply_pipe.send(&wire::from_report(report))?;
@@ -98,6 +96,21 @@ struct ReplyPipe(Arc<Mutex<File>>);
 impl ReplyPipe {
     fn send(&self, reply: &SlotReplyFrame) -> io::Result<()> {
         frame::write(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner), reply)
+    }
+
+    /// Sends the samples of `program`, if it has any. They are only hints, so errors are ignored.
+    fn send_profile(&self, program: &Program) {
+        drop(program.take_profile().map(|profile| self.send(&wire::from_profile(&profile))));
+    }
+
+    fn into_event_sink(self, program: Program) -> Box<dyn FnMut(RunEvent) + Send> {
+        Box::new(move |event| {
+            if matches!(event, RunEvent::Progress { .. }) {
+                self.send_profile(&program);
+            }
+            // If the worker has exited, the closed input stops this process.
+            drop(self.send(&wire::from_event(event)));
+        })
     }
 }
 
@@ -174,12 +187,32 @@ struct Runner {
 }
 
 impl Runner {
-    fn load(&mut self, digest: &[u8; 32], path: &Path) -> Result<Program, HostError> {
+    /// Isolates this process for any program in wasmtime.
+    fn isolated(setup: &v1::Setup) -> io::Result<(Self, Vec<IsolationLayer>)> {
+        let Confinement { compiled_folder, initial, narrowed } = handshake::confinement(setup);
+        let sandbox = Sandbox::new(Some(&compiled_folder)).map_err(io::Error::other)?;
+        let layers = isolation::apply(&initial)?;
+        let runs_guests = isolation::CAN_NARROW || !narrowed.writable.contains(&compiled_folder);
+        let (loaded, cache, narrowed_paths) =
+            (VecDeque::new(), SlotCache::default(), Some(narrowed));
+        Ok((Self { sandbox, loaded, cache, narrowed_paths, runs_guests }, layers))
+    }
+
+    /// Seals this process for one program with optimised code.
+    fn sealed(setup: &v1::Setup, control_pipe: &File) -> io::Result<(Self, Vec<IsolationLayer>)> {
+        let (sandbox, program, layers) = tier::seal(setup, control_pipe)?;
+        let (loaded, cache) = ([program].into(), SlotCache::default());
+        Ok((Self { sandbox, loaded, cache, narrowed_paths: None, runs_guests: true }, layers))
+    }
+
+    fn load(&mut self, spec: &RunSpec) -> Result<Program, HostError> {
+        let digest = &spec.module_digest;
         let index = self.loaded.iter().position(|program| program.digest() == digest);
-        let program = match index.and_then(|index| self.loaded.remove(index)) {
+        let mut program = match index.and_then(|index| self.loaded.remove(index)) {
             Some(program) => program,
-            None => self.sandbox.load(digest, || fs::read(path))?,
+            None => self.sandbox.load(digest, || fs::read(&spec.module_path))?,
         };
+        program.set_sampled(spec.tier != TierMode::Off);
         self.loaded.truncate(PROGRAMS_MAX - 1);
         self.loaded.push_front(program.clone());
         if let Some(narrowed_paths) = self.narrowed_paths.take() {
@@ -201,7 +234,7 @@ fn run_one(
         system::limit_memory(limits.memory_bytes).map_err(engine_error)?;
         runner.sandbox.compile_on(limits.threads);
     }
-    let program = runner.load(&spec.module_digest, &spec.module_path)?;
+    let program = runner.load(&spec)?;
     if !runner.runs_guests {
         let error = HostError::new(HostErrorKind::Slot, "bug: the compiler was told to run a unit");
         return spec.compile.map(|_| wire::empty_report(Outcome::Success(Vec::new()))).ok_or(error);
@@ -211,7 +244,6 @@ fn run_one(
         system::limit_memory(u64::MAX).map_err(engine_error)?;
     }
     system::limit_cpu_time(Duration::from_millis(spec.limits.cpu_ms)).map_err(engine_error)?;
-    let reply_pipe = reply_pipe.clone();
     let environment = spec.environment().cloned();
     let mut inputs = runner.cache.read_inputs(&spec.inputs)?;
     inputs.extend(spec.inline_inputs.into_iter().map(|(path, content)| Input::new(&path, content)));
@@ -238,12 +270,10 @@ fn run_one(
         resume: spec.resume,
         wants_state_hash: spec.wants_state_hash,
         halt: spec.halt,
-        on_event: Some(Box::new(move |event| {
-            // If the worker has exited, the closed input stops this process.
-            drop(reply_pipe.send(&wire::from_event(event)));
-        })),
+        on_event: Some(reply_pipe.clone().into_event_sink(program.clone())),
     };
     let mut report = run_here(&program, unit, control);
+    reply_pipe.send_profile(&program);
     if let Outcome::Success(outputs) = &mut report.outcome {
         move_to_files(outputs, &spec.output_folder).map_err(|error| {
             HostError::new(HostErrorKind::Disk, format!("cannot write output: {error}"))
@@ -262,7 +292,7 @@ fn move_to_files(outputs: &mut [Output], folder: &Path) -> io::Result<()> {
         // Files are numbered, so that no name from a guest reaches the host's file system.
         let path = folder.join(format!("output-{index}"));
         if let Content::Inline(bytes) = &mut output.content {
-            fs::write(&path, std::mem::take(bytes))?;
+            FileAccess::Create.open(&path)?.write_all(&std::mem::take(bytes))?;
         }
         output.content = Content::File(path);
     }

@@ -95,6 +95,25 @@ pub struct RunSpec {
     pub compile: Option<CompileLimits>,
     /// The cached memory image from the program's warm-up, if there is one.
     pub image: Option<PathBuf>,
+    /// How the run uses the optimising tier.
+    pub tier: TierMode,
+}
+
+/// How a run uses the optimising tier.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum TierMode {
+    /// It does not.
+    Off,
+    /// It runs in wasmtime, and sends profiles.
+    Sampled,
+    /// It runs with the module's cached optimised code in a sealed process, and sends profiles.
+    /// Runs share a process only if both fields are equal.
+    Optimised {
+        /// The digest of the job's manifest.
+        manifest: [u8; 32],
+        /// Changes when the code does.
+        generation: u64,
+    },
 }
 
 impl InputFile {
@@ -134,6 +153,7 @@ impl RunSpec {
             halt: None,
             compile: Some(limits),
             image: None,
+            tier: TierMode::Off,
         }
     }
 }

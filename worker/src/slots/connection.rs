@@ -23,6 +23,7 @@ use crate::isolation::StartAttempt;
 use crate::slots::command::{RunSpec, SlotCommand};
 use crate::slots::frame::{self, FRAME_BYTES_MAX};
 use crate::slots::handshake::{self, Ready};
+use crate::slots::tier::Broker;
 use crate::slots::{cgroup, process, wire};
 
 /// The longest wait for the handshake. The engine normally starts within milliseconds.
@@ -86,14 +87,20 @@ pub(super) struct Connection {
     pub(super) ready: Ready,
     /// The number of runs sent to this process.
     pub(super) runs: u64,
+    /// Present if the process is sealed.
+    broker: Option<Broker>,
 }
 
 impl Connection {
-    /// Starts a process and waits for its handshake.
-    pub(super) async fn start(command: &SlotCommand) -> Result<Self, SlotError> {
+    /// Starts a process and waits for its handshake. With the digest of an `optimised` module, the
+    /// process is sealed.
+    pub(super) async fn start(
+        command: &SlotCommand,
+        optimised: Option<&[u8; 32]>,
+    ) -> Result<Self, SlotError> {
         let mut attempt = StartAttempt::first();
         loop {
-            match Self::start_once(command, &attempt).await {
+            match Self::start_once(command, optimised, &attempt).await {
                 Ok(connection) => {
                     attempt.record_success();
                     return Ok(connection);
@@ -103,9 +110,15 @@ impl Connection {
         }
     }
 
-    async fn start_once(command: &SlotCommand, attempt: &StartAttempt) -> Result<Self, SlotError> {
+    async fn start_once(
+        command: &SlotCommand,
+        optimised: Option<&[u8; 32]>,
+        attempt: &StartAttempt,
+    ) -> Result<Self, SlotError> {
         let mut connection = Self::spawn(command, attempt).await?;
-        let send_result = connection.send(handshake::setup_request(command)).await;
+        let broker = optimised.map(|_| Broker::start(connection.control_pipe.get_ref()));
+        connection.broker = broker.transpose().map_err(SlotError::Pipe)?;
+        let send_result = connection.send(handshake::setup_request(command, optimised)).await;
         let cause = match timeout(START_TIMEOUT, connection.reply_pipe.next()).await {
             Ok(Some(Ok(bytes))) => match handshake::parse_ready(&bytes) {
                 Ok(ready) => return send_result.map(|()| Self { ready, ..connection }),
@@ -118,7 +131,10 @@ impl Connection {
         Err(SlotError::NotReady { program: command.program.clone(), cause })
     }
 
-    async fn spawn(command: &SlotCommand, attempt: &StartAttempt) -> Result<Self, SlotError> {
+    pub(super) async fn spawn(
+        command: &SlotCommand,
+        attempt: &StartAttempt,
+    ) -> Result<Self, SlotError> {
         let start_error = |error| SlotError::Start { program: command.program.clone(), error };
         let spawned = process::start(command, attempt).await.map_err(start_error)?;
         if let Some(folder) = &command.group {
@@ -132,6 +148,7 @@ impl Connection {
             stderr: spawned.stderr,
             ready: Ready::default(),
             runs: 0,
+            broker: None,
         })
     }
 
@@ -143,11 +160,12 @@ impl Connection {
         // A stopped process would not read the request.
         process::resume(&self.child);
         process::limit_run(&self.child, spec);
+        self.broker.iter().for_each(|broker| broker.allow(spec));
         self.runs += 1;
         self.send(SlotRequest::Run(Box::new(wire::from_spec(spec, self.runs)))).await
     }
 
-    async fn send(&mut self, request: SlotRequest) -> Result<(), SlotError> {
+    pub(super) async fn send(&mut self, request: SlotRequest) -> Result<(), SlotError> {
         let bytes: Bytes = SlotRequestFrame { order: Some(request) }.encode_to_vec().into();
         if bytes.len() > FRAME_BYTES_MAX {
             return Err(SlotError::TooLong { bytes: bytes.len() });

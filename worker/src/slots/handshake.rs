@@ -26,13 +26,14 @@ pub(super) struct Ready {
     pub(super) isolation: Vec<IsolationLayer>,
 }
 
-pub(super) fn setup_request(command: &SlotCommand) -> SlotRequest {
+pub(super) fn setup_request(command: &SlotCommand, optimised: Option<&[u8; 32]>) -> SlotRequest {
     let bytes = |folders: &[PathBuf]| folders.iter().map(|folder| encode_path(folder)).collect();
     SlotRequest::Setup(v1::Setup {
         compiled_folder: encode_path(&command.compiled_folder),
         readable_folders: bytes(&command.allowed_paths().readable),
         writable_folders: bytes(&command.allowed_paths().writable),
         lowest_priority: command.priority == Priority::Lowest,
+        optimised_module: optimised.map_or_else(Bytes::new, |it| Bytes::copy_from_slice(it)),
     })
 }
 

@@ -6,6 +6,7 @@ use std::process::ExitStatus;
 use std::time::{Duration, Instant};
 
 use bytes::BytesMut;
+use manyhands_core::internal::tier::Profile;
 use manyhands_proto::internal::{SlotControl, SlotReply, decode_slot_reply};
 use manyhands_proto::slot::v1;
 use manyhands_sandbox::checkpoint::Checkpointed;
@@ -51,6 +52,8 @@ pub enum SlotEvent {
     },
     /// The guest has offered a picture of its state.
     Preview(Preview),
+    /// Samples for the optimising tier.
+    Profile(Profile),
     /// A checkpoint was written to disk.
     Checkpointed(Checkpointed),
     /// The run ended. This is the last event.
@@ -249,6 +252,7 @@ impl<'a> Run<'a> {
                 Ok(None)
             }
             SlotReply::Preview(bytes) => Ok(Preview::parse(bytes).map(SlotEvent::Preview)),
+            SlotReply::Profile(it) => Ok(Some(SlotEvent::Profile(wire::to_profile(&it)))),
             SlotReply::Checkpointed(message) => {
                 let checkpoint = wire::to_checkpointed(&message)?;
                 self.folders.check_checkpoint(&checkpoint)?;

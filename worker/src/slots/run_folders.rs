@@ -42,12 +42,15 @@ impl RunFolders {
         }
     }
 
-    /// Accepts only a direct child of one of the folders. Isolation prevents links there.
-    fn check(&self, path: &Path) -> Result<(), WireError> {
+    /// Whether `path` is a direct child of one of the folders. Isolation prevents links there.
+    pub(super) fn contains(&self, path: &Path) -> bool {
         // A path has no file name if it is a root or ends in `..`.
-        let is_inside = path.file_name().is_some()
-            && path.parent().is_some_and(|parent| self.0.iter().any(|folder| folder == parent));
-        is_inside.then_some(()).ok_or(WireError("a file is outside the unit's folders"))
+        path.file_name().is_some()
+            && path.parent().is_some_and(|parent| self.0.iter().any(|folder| folder == parent))
+    }
+
+    fn check(&self, path: &Path) -> Result<(), WireError> {
+        self.contains(path).then_some(()).ok_or(WireError("a file is outside the unit's folders"))
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use crate::isolation::IsolationLayer;
-use crate::slots::command::{RunSpec, SlotCommand};
+use crate::slots::command::{RunSpec, SlotCommand, TierMode};
 use crate::slots::connection::{Connection, SlotError};
 use crate::slots::run::Run;
 
@@ -17,13 +17,15 @@ pub struct Slot {
     /// The digests of the modules that this slot has run, oldest first.
     known_modules: VecDeque<[u8; 32]>,
     connection: Option<Connection>,
+    /// The module and the mode that the process is sealed for, if any.
+    sealed: Option<([u8; 32], TierMode)>,
 }
 
 impl Slot {
     /// Creates a slot without starting its process.
     #[must_use]
     pub const fn new(command: SlotCommand) -> Self {
-        Self { command, known_modules: VecDeque::new(), connection: None }
+        Self { command, known_modules: VecDeque::new(), connection: None, sealed: None }
     }
 
     /// The process id, if the process is running.
@@ -60,7 +62,8 @@ impl Slot {
             self.connection = None;
         }
         if self.connection.is_none() {
-            self.connection = Some(Connection::start(&self.command).await?);
+            let optimised = self.sealed.as_ref().map(|(module, _)| module);
+            self.connection = Some(Connection::start(&self.command, optimised).await?);
         }
         Ok(())
     }
@@ -84,6 +87,11 @@ impl Slot {
     pub async fn start(&mut self, spec: &RunSpec) -> Result<Run<'_>, SlotError> {
         if !self.known_modules.contains(&spec.module_digest) {
             self.add_module(spec.module_digest);
+        }
+        let is_sealed = matches!(spec.tier, TierMode::Optimised { .. });
+        let sealed = is_sealed.then_some((spec.module_digest, spec.tier));
+        if std::mem::replace(&mut self.sealed, sealed) != sealed {
+            self.stop_process();
         }
         self.warm_up().await?;
         if let Some(connection) = &mut self.connection {

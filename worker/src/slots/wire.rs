@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use bytes::Bytes;
+use manyhands_core::internal::tier::{FunctionProfile, Paces, Profile};
 use manyhands_core::job::private::InputKey;
 use manyhands_prepare::backtrace::{FRAMES_MAX, Frame};
 use manyhands_proto::internal::{SlotReply, SlotReplyFrame, WireGuestEnvironment};
@@ -17,7 +18,7 @@ use manyhands_sandbox::{
 };
 
 use crate::os::{decode_path, encode_path};
-use crate::slots::command::{CompileLimits, InputFile, RunSpec};
+use crate::slots::command::{CompileLimits, InputFile, RunSpec, TierMode};
 
 /// A message that violates the slot protocol.
 #[derive(Debug, thiserror::Error)]
@@ -39,7 +40,7 @@ fn optional_path(bytes: &[u8]) -> Option<PathBuf> {
     (!bytes.is_empty()).then(|| decode_path(bytes))
 }
 
-fn digest(bytes: &[u8]) -> Result<[u8; 32], WireError> {
+pub(super) fn digest(bytes: &[u8]) -> Result<[u8; 32], WireError> {
     bytes.try_into().map_err(|_length| WireError("a checksum is not 32 bytes long"))
 }
 
@@ -98,6 +99,7 @@ pub(super) fn from_spec(spec: &RunSpec, number: u64) -> v1::Run {
             threads: limits.threads as u64,
         }),
         image_path: optional(&spec.image),
+        is_sampled: spec.tier != TierMode::Off,
     }
 }
 
@@ -143,6 +145,8 @@ pub(super) fn to_spec(mut run: v1::Run) -> Result<RunSpec, WireError> {
             threads: usize::try_from(limits.threads).unwrap_or(1),
         }),
         image: optional_path(&run.image_path),
+        // The process knows whether it is sealed.
+        tier: if run.is_sampled { TierMode::Sampled } else { TierMode::Off },
     })
 }
 
@@ -155,6 +159,39 @@ pub(super) fn from_event(event: RunEvent) -> SlotReplyFrame {
             SlotReply::Checkpointed(from_checkpointed(&checkpointed))
         }
     })
+}
+
+pub(super) fn from_profile(profile: &Profile) -> SlotReplyFrame {
+    let functions = profile.functions.iter();
+    let numbers = functions.flat_map(|(index, it)| [(*index).into(), it.active_us, it.code_bytes]);
+    reply_frame(SlotReply::Profile(v1::Profile {
+        functions: numbers.flat_map(u64::to_le_bytes).collect(),
+        wasmtime_us: profile.wasmtime_us,
+        code_bytes: profile.code_bytes,
+        wasmtime_pace: profile.paces.wasmtime,
+        optimised_pace: profile.paces.optimised,
+    }))
+}
+
+pub(super) fn to_profile(message: &v1::Profile) -> Profile {
+    let function = |numbers: &[[u8; 8]; 3]| {
+        let [index, active_us, code_bytes] = numbers.map(u64::from_le_bytes);
+        Some((index.try_into().ok()?, FunctionProfile { active_us, code_bytes }))
+    };
+    Profile {
+        functions: message
+            .functions
+            .as_chunks()
+            .0
+            .as_chunks()
+            .0
+            .iter()
+            .filter_map(function)
+            .collect(),
+        wasmtime_us: message.wasmtime_us,
+        code_bytes: message.code_bytes,
+        paces: Paces { wasmtime: message.wasmtime_pace, optimised: message.optimised_pace },
+    }
 }
 
 fn from_checkpointed(checkpointed: &Checkpointed) -> v1::Checkpointed {
@@ -282,6 +319,7 @@ pub(super) fn to_report(ended: v1::Ended) -> Result<RunReport, WireError> {
         ignored_seed: ended.ignored_seed,
         had_enough_memory: ended.had_enough_memory,
         is_resumed: ended.is_resumed,
+        is_optimised: false,
     };
     let log = String::from_utf8_lossy(&ended.log).into_owned();
     Ok(RunReport {

@@ -245,6 +245,7 @@ pub(crate) fn lease(replica: v1::ReplicaId) -> v1::Lease {
     let deadline = u64::MAX;
     v1::Lease {
         expected_cpu_ms: None,
+        allows_tier: false,
         inputs: None,
         inputs_digest: Default::default(),
         replica: Some(replica),

@@ -127,3 +127,29 @@ fn privileged_operations_are_blocked() {
         assert_eq!(escapee.isolated(action, "/"), UNSUPPORTED, "{action}");
     }
 }
+
+#[test]
+fn sealed_process_can_only_compute() {
+    let escapee = Escapee::new();
+    assert_eq!(escapee.sealed("compute", ""), Outcome::Success);
+    let (file, folder) = (escapee.inside("file"), escapee.inside(""));
+    fs::write(&file, "data").unwrap();
+    for (action, target) in [
+        ("read", &file),
+        ("inspect", &file),
+        ("list", &folder),
+        ("write", &file),
+        ("remove", &file),
+    ] {
+        assert_eq!(escapee.sealed(action, target), UNSUPPORTED, "{action}");
+        assert_eq!(escapee.isolated(action, target), Outcome::Success, "{action}");
+    }
+    let tcp = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = tcp.local_addr().unwrap().to_string();
+    for (action, target) in
+        [("tcp", &*address), ("udp", &address), ("fork", ""), ("exec", "/bin/true")]
+    {
+        assert_eq!(escapee.unisolated(action, target), Outcome::Success, "{action}");
+        assert_eq!(escapee.sealed(action, target), Outcome::Killed, "{action}");
+    }
+}

@@ -51,6 +51,11 @@ impl Escapee {
         self.run("narrowed", action, target.as_ref())
     }
 
+    /// Attempts the action like a process with optimised code.
+    pub(crate) fn sealed(&self, action: &str, target: impl AsRef<Path>) -> Outcome {
+        self.run("sealed", action, target.as_ref())
+    }
+
     pub(crate) fn unisolated(&self, action: &str, target: impl AsRef<Path>) -> Outcome {
         self.run("none", action, target.as_ref())
     }

@@ -112,6 +112,7 @@ pub(crate) async fn finish(run: &mut Run<'_>) -> RunReport {
             SlotEvent::Killed => panic!("the run was killed unexpectedly"),
             SlotEvent::Started { .. }
             | SlotEvent::Preview(_)
+            | SlotEvent::Profile(_)
             | SlotEvent::Progress { .. }
             | SlotEvent::Checkpointed(_) => {}
         }

@@ -268,7 +268,7 @@ impl LoopingSlot {
             compiled_folder: fixture.path("compiled").into_os_string().into_vec().into(),
             readable_folders: folders(paths.readable),
             writable_folders: folders(paths.writable),
-            lowest_priority: false,
+            ..v1::Setup::default()
         };
         send_request(&mut request_pipe, SlotRequest::Setup(setup));
         let run = v1::Run {

@@ -121,6 +121,8 @@ struct TrustBody {
     strikes: u32, // results that differed from a quorum
     #[prost(uint32, tag = "4")]
     pardoned: u32,
+    #[prost(bool, tag = "5")]
+    lost_tier: bool,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -164,7 +166,7 @@ struct LeaseBody {
 impl From<&Host> for HostBody {
     fn from(host: &Host) -> Self {
         let Counters { valid, invalid, error, expired } = host.counters;
-        let TrustRecord { life: epoch, compared, strikes, pardoned } = host.trust();
+        let TrustRecord { life: epoch, compared, strikes, pardoned, lost_tier } = host.trust();
         let (suspended_at, until, unit) = match host.state {
             HostState::Active => (None, None, None),
             HostState::Suspended { suspended_at, until, unit } => (Some(suspended_at), until, unit),
@@ -181,7 +183,7 @@ impl From<&Host> for HostBody {
             suspended_for: unit.map(unit_key),
             reopen_from: host.reopening.as_ref().map(|reopening| unit_key(reopening.from)),
             reopen_since: host.reopening.as_ref().map(|reopening| reopening.since.0),
-            trust: Some(TrustBody { epoch, compared, strikes, pardoned }),
+            trust: Some(TrustBody { epoch, compared, strikes, pardoned, lost_tier }),
             counters: vec![valid, invalid, error, expired],
             errors: host.errors.as_deref().map(ErrorsBody::from),
             credit: host.credit.0,
@@ -315,8 +317,8 @@ impl From<DecisionBody> for Decided {
 
 impl From<TrustBody> for TrustRecord {
     fn from(body: TrustBody) -> Self {
-        let TrustBody { epoch, compared, strikes, pardoned } = body;
-        Self { life: epoch, compared, strikes, pardoned }
+        let TrustBody { epoch, compared, strikes, pardoned, lost_tier } = body;
+        Self { life: epoch, compared, strikes, pardoned, lost_tier }
     }
 }
 

@@ -137,6 +137,8 @@ struct UsageBody {
     had_enough_memory: bool,
     #[prost(uint64, optional, tag = "8")]
     file_bytes_peak: Option<u64>,
+    #[prost(bool, tag = "9")]
+    is_optimised: bool,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -325,6 +327,7 @@ impl From<&Usage> for UsageBody {
             ignored_seed,
             had_enough_memory,
             file_bytes_peak,
+            is_optimised,
         } = *usage;
         Self {
             cpu_ms,
@@ -335,6 +338,7 @@ impl From<&Usage> for UsageBody {
             ignored_seed,
             had_enough_memory,
             file_bytes_peak,
+            is_optimised,
         }
     }
 }
@@ -350,6 +354,7 @@ impl From<UsageBody> for Usage {
             ignored_seed: body.ignored_seed,
             had_enough_memory: body.had_enough_memory,
             file_bytes_peak: body.file_bytes_peak,
+            is_optimised: body.is_optimised,
         }
     }
 }

@@ -31,6 +31,7 @@ pub(crate) fn decide(mut rows: Rows, pardon: Pardon, cx: &mut Context<'_>) -> De
     let host = rows.host_mut(host);
     host.pardoned = Some(Box::new(Decided { at: cx.now, reason }));
     host.revoked = None;
+    host.trust_mut().lost_tier = false;
     if host.is_removed() && !host.has_left(cx.now) {
         host.change_membership(|membership| membership.pending = None);
     }
@@ -51,5 +52,6 @@ fn validate(rows: &Rows, host: HostId, reason: &str) -> Result<(), Refusal> {
     if row.awaits_approval() && row.revoked.is_none() && !row.is_removed() {
         return Err(Refusal::Account(AccountError::AwaitsApproval(host)));
     }
-    if row.is_active() && !is_locked { Err(Refusal::NotSuspended(host)) } else { Ok(()) }
+    let is_unrestricted = row.is_active() && !is_locked && !row.trust().lost_tier;
+    if is_unrestricted { Err(Refusal::NotSuspended(host)) } else { Ok(()) }
 }

@@ -13,6 +13,7 @@ use crate::engine::state::rows::Rows;
 use crate::engine::state::{check, grant};
 use crate::engine::trust::question;
 use crate::engine::unit::advance::{advance, fail_over_limit};
+use crate::engine::unit::optimised;
 use crate::engine::work::fair_share::{self, FairShareQueue};
 use crate::engine::work::lease_budget::LeaseBudget;
 use crate::engine::work::role::Role;
@@ -223,6 +224,8 @@ pub(crate) fn lease(
     let has_confidence = rows.job(id.job).policy.confidence.is_some();
     let new = new_replica(rows.unit_mut(id).number_for(host), rows.host(host), cx);
     let mut replica = Replica { is_voice: role.has_vote(), ..new };
+    let allows = |unit| optimised::is_allowed(unit, &replica, rows.host(host), cx);
+    let allows_tier = rows.unit(id).is_some_and(allows);
     let unit = rows.unit_mut(id);
     let party = replica.party();
     if role == Role::Repairer {
@@ -264,7 +267,7 @@ pub(crate) fn lease(
     let size = (expected_cpu.unwrap_or(PREFETCH), cores);
     cx.tracker.add_wide_lease(rows.host(host), replica_id, size, cx.now);
     let expected_cpu = expected_cpu.map(|run| Span(run.0.saturating_mul(cores.into())));
-    LeaseGrant { resume_from, inputs, expected_cpu, ..grant::new(lease, raised) }
+    LeaseGrant { resume_from, inputs, expected_cpu, allows_tier, ..grant::new(lease, raised) }
 }
 
 /// Creates a replica that starts from scratch.

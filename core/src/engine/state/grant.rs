@@ -17,5 +17,6 @@ pub(crate) fn new(lease: Lease, raised: RaisedLimits) -> LeaseGrant {
         raised,
         inputs,
         expected_cpu: None,
+        allows_tier: false,
     }
 }

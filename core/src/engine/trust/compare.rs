@@ -1,12 +1,12 @@
 //! Compares a result that has no vote with the accepted one. Such a result arrived late, or came
 //! from a host on probation.
 
-use super::reopen::{has_result, note_cause, reopen_unit};
+use super::reopen::{has_result, note_cause, reopen_unit, withdraw_result};
 use crate::base::id::ReplicaId;
 use crate::engine::state::context::Context;
 use crate::engine::state::rows::Rows;
-use crate::engine::unit::blame;
 use crate::engine::unit::settle::reward_valid_replica;
+use crate::engine::unit::{blame, optimised};
 use crate::internal::CheckKind;
 use crate::job::withdrawal::WithdrawalCause;
 use crate::unit::replica::{Replica, Verdict};
@@ -20,6 +20,7 @@ pub(crate) fn compare(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
     let has_confidence = rows.job(id.unit.job).policy.confidence.is_some();
     let is_verified =
         if has_confidence { unit.check() != CheckKind::None } else { is_confirmed(unit) };
+    let (lacks_reference, check) = (optimised::lacks_reference(unit), unit.check());
     let accepted = unit.first_valid().and_then(Replica::class).filter(|_| has_result(unit));
     let is_cancelled = rows.job(id.unit.job).is_cancelled();
     // An open unit has no canonical replica yet, and any of its results may become canonical.
@@ -34,6 +35,8 @@ pub(crate) fn compare(rows: &mut Rows, id: ReplicaId, cx: &mut Context<'_>) {
     if result == accepted {
         set_verdict(rows, id, Verdict::Valid);
         reward_valid_replica(rows, id, cx.now);
+    } else if is_verified && lacks_reference {
+        withdraw_result(rows, id.unit, (WithdrawalCause::Disagreement, check), cx);
     } else if is_verified {
         set_verdict(rows, id, Verdict::Invalid);
         blame::blame(rows, id.unit, &replica, cx);

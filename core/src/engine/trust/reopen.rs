@@ -131,6 +131,16 @@ pub(crate) fn recheck(rows: &mut Rows, id: UnitId, cause: WithdrawalCause, cx: &
     if is_cancelled || !has_result {
         return;
     }
+    withdraw_result(rows, id, (cause, test), cx);
+}
+
+/// Reopens a unit whose result counted as verified.
+pub(super) fn withdraw_result(
+    rows: &mut Rows,
+    id: UnitId,
+    (cause, test): (WithdrawalCause, CheckKind),
+    cx: &mut Context<'_>,
+) {
     let job = rows.job_mut(id.job);
     job.tally.reopened = job.tally.reopened.saturating_add(1);
     note_cause(job, cause);

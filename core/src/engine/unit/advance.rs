@@ -1,7 +1,7 @@
 //! Applies a unit's state transitions, and their consequences for hosts, the job and the ledger.
 
 use super::settle::{abort_leases, settle};
-use super::{blame, dispute, sampling};
+use super::{blame, dispute, optimised, sampling};
 use crate::base::backoff;
 use crate::base::id::{JobId, ReplicaId, UnitId};
 use crate::base::time::Timestamp;
@@ -23,6 +23,7 @@ pub(crate) fn advance(rows: &mut Rows, changed: ReplicaId, cx: &mut Context<'_>)
     remove_duplicate_votes(rows, id);
     let tainted = rows.tainted_chains(id);
     let is_untainted = |replica: &Replica| !tainted.contains(&replica.chain);
+    optimised::withdraw_disputed(rows, id, is_untainted);
     sampling::draw(rows, id, is_untainted, cx);
     if dispute::continue_or_open(rows, id, is_untainted, cx)
         || abandon_if_different(rows, id, is_untainted, cx)

@@ -26,7 +26,8 @@ pub(crate) fn blame(rows: &mut Rows, id: UnitId, wrong: &Replica, cx: &mut Conte
         rows.job_mut(id.job).tally.invalid += 1;
         return;
     }
-    let is_lie = rows.unit(id).is_some_and(|unit| is_shared(unit, wrong));
+    let is_excused = wrong.is_optimised() && !rows.host(wrong.host).trust().lost_tier;
+    let is_lie = !is_excused && rows.unit(id).is_some_and(|unit| is_shared(unit, wrong));
     if is_lie {
         ban_accomplices(rows, id, wrong, cx);
     }
@@ -40,6 +41,9 @@ pub(crate) fn blame(rows: &mut Rows, id: UnitId, wrong: &Replica, cx: &mut Conte
     }
     let host = rows.host_mut(wrong.host);
     host.counters.invalid += 1;
+    if is_excused {
+        return take_tier(host, cx);
+    }
     host.trust_mut().strikes = host.trust().strikes.saturating_add(1);
     if is_lie || has_confidence || host.trust().strikes >= cx.settings.invalid_max {
         suspend(host, id, is_lie, cx);
@@ -131,12 +135,27 @@ fn is_shared(unit: &WorkUnit, wrong: &Replica) -> bool {
     matching.any(is_independent)
 }
 
-/// Suspends a host and starts its next epoch. `Expire` then ends its leases, and rechecks the units
-/// that depend on its results.
-fn suspend(host: &mut Host, unit: UnitId, is_lie: bool, cx: &mut Context<'_>) {
+/// `Expire` then ends the host's leases, and rechecks the units that depend on its results.
+fn start_next_epoch(host: &mut Host, cx: &mut Context<'_>) {
     host.set_epoch(host.epoch().saturating_add(1));
     host.trust_mut().compared = 0;
     host.trust_mut().strikes = 0;
+    host.schedule_recheck(cx.now);
+    expire_leases(host, cx);
+}
+
+/// Keeps a host in wasmtime from now on, without a penalty. The same fault may be in its other
+/// results, so they are rechecked as after a pardon.
+fn take_tier(host: &mut Host, cx: &mut Context<'_>) {
+    host.trust_mut().lost_tier = true;
+    if !host.is_suspended() {
+        start_next_epoch(host, cx);
+        host.trust_mut().pardoned = host.epoch();
+    }
+}
+
+fn suspend(host: &mut Host, unit: UnitId, is_lie: bool, cx: &mut Context<'_>) {
+    start_next_epoch(host, cx);
     let suspensions = counter::minus(host.epoch(), host.trust().pardoned);
     let growth = SUSPENSION_GROWTH.saturating_pow(suspensions.saturating_sub(1));
     let duration = Span(cx.settings.suspension_min().0.saturating_mul(growth))
@@ -144,8 +163,6 @@ fn suspend(host: &mut Host, unit: UnitId, is_lie: bool, cx: &mut Context<'_>) {
     let until = (!is_lie).then(|| cx.now.plus(duration));
     host.state = HostState::Suspended { suspended_at: cx.now, until, unit: Some(unit) };
     cx.effects.host_suspended(host.id, until);
-    host.schedule_recheck(cx.now);
-    expire_leases(host, cx);
 }
 
 /// Makes all leases of a host due now, so that the next `Expire` ends them.

@@ -90,6 +90,8 @@ fn new_dispute(
         return None;
     }
     let votes = unit.voters().filter(|replica| is_untainted(replica) && replica.class().is_some());
+    // Questions are answered in wasmtime, so they cannot explain a result of the optimising tier.
+    let votes = votes.filter(|replica| !replica.is_optimised());
     let mut reachable = votes.filter(|replica| is_reachable(rows.host(replica.host), job, now));
     let first = reachable.next()?;
     let second = reachable.find(|replica| replica.class() != first.class())?;

@@ -250,6 +250,7 @@ fn replicas() -> Vec<Replica> {
         ignored_seed: true,
         had_enough_memory: false,
         file_bytes_peak: None,
+        is_optimised: true,
     };
     let success = ReplicaState::Success {
         outputs: vec![Output::inline("a/b", vec![0, 255]), Output::blob("c", digest(5), 1 << 40)],
@@ -350,7 +351,7 @@ pub fn host(id: u64, deadlines: &[u64]) -> Host {
             applies_raised_limits: id % 2 == 1,
         }),
         state: HostState::Active,
-        standing: TrustRecord { life: 5, compared: 6, strikes: 7, pardoned: 4 },
+        standing: TrustRecord { life: 5, compared: 6, strikes: 7, pardoned: 4, lost_tier: true },
         reopening: None,
         counters: Counters { valid: 1, invalid: 2, error: 3, expired: 4 },
         errors: (id % 2 == 1).then(|| Box::new(errors())),

@@ -99,6 +99,8 @@ pub enum FailureKind {
     BadCheckpoint,
     /// The lease's inputs have been withdrawn. Neither the host nor the program is at fault.
     Outdated,
+    /// The optimising tier may have caused the program to fail, so wasmtime must repeat the unit.
+    Optimised,
     /// Any other fault of this machine.
     Host,
     /// Every host would fail in the same way. The message must not depend on the machine.

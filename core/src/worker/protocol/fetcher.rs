@@ -7,7 +7,7 @@ use super::event::FailureKind;
 use super::jobs::{JobCache, JobState};
 use super::leases::{LeaseTable, Phase};
 use super::resources::Resources;
-use crate::base::id::JobId;
+use crate::base::id::{JobId, ReplicaId};
 use crate::base::time::Timestamp;
 use crate::job::manifest::dependency::question;
 
@@ -80,7 +80,11 @@ pub(super) fn start_next<R: Resources>(
 ) -> Option<()> {
     let (replica, cached) = leases.waiting().iter().find_map(|(id, queue)| {
         let job = jobs.get(*id).filter(|job| !matches!(job.state, JobState::Loading))?;
-        Some((*queue.front()?, job))
+        // A run that has just stopped resumes from its last checkpoint, once that is stored.
+        let is_stored = |it: &&ReplicaId| {
+            actions.count_pending(|task| task == Pending::StoreCheckpoint(**it)) == 0
+        };
+        Some((*queue.iter().find(is_stored)?, job))
     })?;
     let JobState::Loaded(job) = &cached.state else {
         jobs.load(replica.unit.job, actions);

@@ -317,6 +317,7 @@ pub(super) fn local_grant(replica: ReplicaId) -> Grant {
         raised: RaisedLimits::default(),
         inputs: None,
         expected_cpu: None,
+        allows_tier: false,
     };
     Grant { lease, keys: Vec::new(), inputs: None }
 }

@@ -206,6 +206,9 @@ impl<R: Resources> Pipeline<R> {
     }
 
     pub(super) fn on_run_failed(&mut self, replica: ReplicaId, failure: &Failure) {
+        if failure.kind == FailureKind::Optimised {
+            return self.repeat_in_wasmtime(replica);
+        }
         if failure.kind == FailureKind::BadCheckpoint && self.discard_checkpoints(replica) {
             self.actions.push(Action::Log(replica, "restarting the unit: unusable checkpoint"));
             return self.leases.requeue(replica);
@@ -216,6 +219,17 @@ impl<R: Resources> Pipeline<R> {
             self.leases.requeue_ready(replica.unit.job);
         }
         self.finish(failure.report(replica), Vec::new());
+    }
+
+    /// The decision is stored, or a unit that is longer than the machine's uptime would never fail.
+    fn repeat_in_wasmtime(&mut self, replica: ReplicaId) {
+        self.actions.cancel(|task| task.saves_checkpoint_of(replica));
+        self.discard_checkpoints(replica);
+        let Some(lease) = self.leases.get_mut(replica) else { return };
+        lease.grant.lease.allows_tier = false;
+        self.actions.persist(Change::Leased(lease.grant.clone()));
+        self.actions.push(Action::Log(replica, "restarting the unit without the optimising tier"));
+        self.leases.requeue(replica);
     }
 
     /// Records a checkpoint that is in the cache now. Returns whether it is the lease's newest.

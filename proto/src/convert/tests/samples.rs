@@ -185,6 +185,7 @@ pub(super) fn lease() -> impl Strategy<Value = LeaseGrant> {
             inputs: (deadline % 2 == 0).then(|| Digest::of(&hard.to_le_bytes())),
             raised,
             expected_cpu: (hard % 2 == 1).then_some(Span(hard)),
+            allows_tier: hard % 3 == 1,
             replica,
             deadline_at: Timestamp(deadline),
             hard_deadline_at: Timestamp(hard),

@@ -41,6 +41,7 @@ impl From<Usage> for v1::Usage {
             ignored_seed: usage.ignored_seed,
             had_enough_memory: usage.had_enough_memory,
             file_bytes_peak: usage.file_bytes_peak,
+            is_optimised: usage.is_optimised,
         }
     }
 }
@@ -56,6 +57,7 @@ impl From<v1::Usage> for Usage {
             ignored_seed: wire.ignored_seed,
             had_enough_memory: wire.had_enough_memory,
             file_bytes_peak: wire.file_bytes_peak,
+            is_optimised: wire.is_optimised,
         }
     }
 }

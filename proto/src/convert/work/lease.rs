@@ -29,6 +29,7 @@ impl From<LeaseGrant> for v1::Lease {
             inputs_digest: lease.inputs.as_ref().map(digest_bytes).unwrap_or_default(),
             inputs: None,
             expected_cpu_ms: lease.expected_cpu.map(|cpu| cpu.0),
+            allows_tier: lease.allows_tier,
         }
     }
 }
@@ -46,6 +47,7 @@ impl TryFrom<v1::Lease> for LeaseGrant {
             raised: wire.raised.unwrap_or_default().into(),
             inputs: if_set(&wire.inputs_digest, |bytes| digest("inputs_digest", bytes))?,
             expected_cpu: wire.expected_cpu_ms.map(Span),
+            allows_tier: wire.allows_tier,
         })
     }
 }

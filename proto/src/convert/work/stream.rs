@@ -215,6 +215,7 @@ mod tests {
             ignored_seed: true,
             had_enough_memory: true,
             file_bytes_peak: Some(max),
+            is_optimised: true,
             steps: max,
         };
         let outputs =

@@ -6,6 +6,7 @@
 
 use manyhands_wasm::features::LOCALS_MAX;
 use manyhands_wasm::info::LocalDecls;
+use manyhands_wasm::internal::Throwers;
 use manyhands_wasm::refusal::Refusal;
 use manyhands_wasm::weight::{FUNCTION_ENTRY_WORK, work_of};
 use wasm_encoder::{BlockType, InstructionSink, ValType};
@@ -14,7 +15,6 @@ use wasmparser::{FuncType, FunctionBody, Operator, OperatorsReader};
 use crate::meter::control::ControlStack;
 use crate::meter::counters::{ADDED_LOCALS, Counters};
 use crate::meter::loops::{LoopFinder, LoopPlan};
-use crate::meter::throwers::Throwers;
 
 /// The inputs that all functions of a module share.
 #[derive(Debug, Clone, Copy)]

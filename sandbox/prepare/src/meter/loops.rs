@@ -5,12 +5,12 @@
 
 use std::collections::BTreeMap;
 
+use manyhands_wasm::internal::Throwers;
 use manyhands_wasm::weight::work_of;
 use wasmparser::{FuncType, Operator};
 
 use crate::meter::control::ControlStack;
 use crate::meter::symbol::{PureExpr, Stack, Symbol};
-use crate::meter::throwers::Throwers;
 
 /// The maximum number of exit conditions tracked per loop. Any others are treated as unknown.
 const CONDITIONS_MAX: usize = 16;

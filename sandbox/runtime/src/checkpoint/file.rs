@@ -1,14 +1,13 @@
 //! Reads and writes checkpoint files.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::io;
 use std::path::Path;
-
-use manyhands_os::disk;
 
 use super::format::{self, Header};
 use super::frame::{self, StateReader, StateWriter};
 use super::{CheckpointError, Checkpointed, Identity};
+use crate::file_access::{FileAccess, file_size};
 
 const FILE_NAME: &str = "checkpoint";
 
@@ -22,13 +21,11 @@ pub(crate) fn write(
 ) -> Result<Checkpointed, CheckpointError> {
     let path = folder.join(FILE_NAME);
     let temporary = folder.join("checkpoint.new");
-    let result = File::create(&temporary).and_then(|mut file| {
+    let result = FileAccess::Create.open(&temporary).and_then(|mut file| {
         let Header { state_hash, .. } = frame::write(&mut file, identity, step, encode)?;
         file.sync_all()?;
         drop(file);
-        let size_bytes = fs::metadata(&temporary)?.len();
-        disk::rename(&temporary, &path)?;
-        disk::sync_folder(folder)?;
+        let size_bytes = file_size(&FileAccess::Commit.open(&temporary)?)?;
         Ok(Checkpointed { path: path.clone(), step, state_hash, size_bytes })
     });
     result.map_err(|error| CheckpointError::File { path, error })
@@ -50,5 +47,5 @@ pub(crate) fn read(
     decode: impl FnOnce(&mut StateReader<'_>) -> io::Result<u64>,
 ) -> Result<u64, CheckpointError> {
     let unreadable = |error| CheckpointError::File { path: path.to_owned(), error };
-    frame::read(File::open(path).map_err(unreadable)?, identity, decode)
+    frame::read(FileAccess::Read.open(path).map_err(unreadable)?, identity, decode)
 }

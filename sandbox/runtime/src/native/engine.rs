@@ -67,7 +67,7 @@ impl Sandbox {
         Self::from_config(&config, None)
     }
 
-    pub(super) fn from_config(config: &Config, cache: Option<&Path>) -> Result<Self, SandboxError> {
+    pub(crate) fn from_config(config: &Config, cache: Option<&Path>) -> Result<Self, SandboxError> {
         let engine_error = |error: wasmtime::Error| SandboxError::Engine(format!("{error:#}"));
         let engine = Engine::new(config).map_err(engine_error)?;
         let mut linker = Linker::new(&engine);
@@ -83,7 +83,7 @@ impl Sandbox {
 }
 
 /// The engine configuration that every worker uses.
-pub(super) fn config() -> Config {
+pub(crate) fn config() -> Config {
     let mut config = Config::new();
     config.strategy(Strategy::Cranelift);
     // The sign and payload of a NaN are the only bits that differ between CPUs. Preparation already

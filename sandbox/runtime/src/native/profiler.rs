@@ -10,9 +10,10 @@ use manyhands_prepare::backtrace::Samples;
 use wasmtime::{Store, UpdateDeadline, WasmBacktrace};
 
 use super::backtrace::frames_of;
+use super::cpu_clock::cpu_time;
 use super::engine::{self, Sandbox};
 use super::program::{Program, module_error};
-use super::run::{cpu_time, run_with_diagnostics};
+use super::run::run_with_diagnostics;
 use super::store::StoreData;
 use crate::failure::HostError;
 use crate::outcome::Outcome;

@@ -1,14 +1,17 @@
 //! Compiles and links a prepared module into a [`Program`], which a slot reuses across units.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::{fmt, io};
 
+use manyhands_prepare::internal::{DOUBLES_FLAG, HOST_PREFIX};
 use manyhands_prepare::{Kind, abi, prepare, tune};
 use rayon::{ThreadBuilder, ThreadPoolBuilder};
 use wasmtime::{InstancePre, Module, Store};
 
 use super::engine::Sandbox;
+use super::race::{Choice, Race};
 use super::store::StoreData;
+use super::tier::{Code, Sampler};
 use crate::failure::{HostError, HostErrorKind};
 
 /// A compiled guest program.
@@ -16,7 +19,7 @@ use crate::failure::{HostError, HostErrorKind};
 pub struct Program {
     pub(super) digest: [u8; 32],
     pub(super) kind: Kind,
-    pub(super) instance_pre: InstancePre<StoreData>,
+    pub(crate) instance_pre: InstancePre<StoreData>,
     pub(super) has_warm_up: bool,
     /// The export names of the mutable globals, in the order in which preparation added them.
     pub(super) globals: Vec<String>,
@@ -24,6 +27,13 @@ pub struct Program {
     pub(super) memory_bytes_min: u64,
     /// Only benchmarks and the profiler have engine settings that need this.
     pub(super) set_up_store: Option<Arc<SetUpStore>>,
+    /// Which forms of the program have been fastest.
+    pub(crate) race: Arc<Mutex<Race>>,
+    /// Replaces the race in tests: for each choice, the steps that use it, modulo 64.
+    pub(crate) schedule: Option<[u64; 2]>,
+    /// The code of the optimising tier.
+    pub(crate) code: Option<Arc<Code>>,
+    pub(crate) sampler: Option<Arc<Sampler>>,
 }
 
 type SetUpStore = dyn Fn(&mut Store<StoreData>) -> wasmtime::Result<()> + Send + Sync;
@@ -65,23 +75,24 @@ impl Sandbox {
         digest: &[u8; 32],
         read: impl FnOnce() -> io::Result<Vec<u8>>,
     ) -> Result<Program, HostError> {
-        let module = match self.cache.as_ref().and_then(|cache| cache.get(&self.engine, digest)) {
-            Some(module) => module,
-            None => self.compile(digest, read().map_err(module_error)?)?,
-        };
-        self.link(*digest, &module)
+        if let Some(module) = self.cached(digest) {
+            return self.link(*digest, &module);
+        }
+        let bytes = read().map_err(module_error)?;
+        verify(digest, &bytes)?;
+        self.link(*digest, &self.compile(digest, bytes)?)
     }
 
-    fn compile(&self, digest: &[u8; 32], mut bytes: Vec<u8>) -> Result<Module, HostError> {
-        if blake3::hash(&bytes) != *digest {
-            return Err(module_error("the program is damaged: its checksum is wrong"));
-        }
-        if prepare(&bytes).map_err(module_error)?.digest != *digest {
-            return Err(module_error(
-                "the program was submitted with an incompatible Manyhands release; \
-                 resubmit the job",
-            ));
-        }
+    pub(crate) fn cached(&self, digest: &[u8; 32]) -> Option<Module> {
+        self.cache.as_ref()?.get(&self.engine, digest)
+    }
+
+    /// Compiles a verified module, and caches it as `digest`.
+    pub(crate) fn compile(
+        &self,
+        digest: &[u8; 32],
+        mut bytes: Vec<u8>,
+    ) -> Result<Module, HostError> {
         if !self.engine.is_pulley() {
             bytes = tune(&bytes).map_err(module_error)?;
         }
@@ -118,22 +129,47 @@ impl Sandbox {
         self.link(blake3::hash(wasm).into(), &module)
     }
 
-    fn link(&self, digest: [u8; 32], module: &Module) -> Result<Program, HostError> {
+    pub(crate) fn link(&self, digest: [u8; 32], module: &Module) -> Result<Program, HostError> {
         let is_step = module.get_export(abi::ENTRY_STEP).is_some();
         let names = module.exports().map(|export| export.name().to_owned());
         let memory = module.get_export("memory").and_then(|export| export.memory().cloned());
+        let is_state = |name: &String| {
+            name.starts_with(abi::RESERVED_PREFIX) && !name.starts_with(HOST_PREFIX)
+        };
+        let mut race = Race::default();
+        if module.get_export(DOUBLES_FLAG).is_some() {
+            race.add(Choice::Doubles);
+        }
         Ok(Program {
             digest,
             kind: if is_step { Kind::Step } else { Kind::Command },
             instance_pre: self.linker.instantiate_pre(module).map_err(module_error)?,
             has_warm_up: is_step && module.get_export(abi::ENTRY_WARM).is_some(),
-            globals: names.filter(|name| name.starts_with(abi::RESERVED_PREFIX)).collect(),
+            globals: names.filter(is_state).collect(),
             memory_bytes_min: memory.map_or(0, |memory| memory.minimum() * abi::PAGE_BYTES),
             set_up_store: None,
+            race: Arc::new(Mutex::new(race)),
+            schedule: None,
+            code: None,
+            sampler: None,
         })
     }
 }
 
-pub(super) fn module_error(cause: impl fmt::Display) -> HostError {
+/// Checks that `bytes` are the prepared module with this digest.
+pub(crate) fn verify(digest: &[u8; 32], bytes: &[u8]) -> Result<(), HostError> {
+    if blake3::hash(bytes) != *digest {
+        return Err(module_error("the program is damaged: its checksum is wrong"));
+    }
+    if prepare(bytes).map_err(module_error)?.digest != *digest {
+        return Err(module_error(
+            "the program was submitted with an incompatible Manyhands release; \
+                 resubmit the job",
+        ));
+    }
+    Ok(())
+}
+
+pub(crate) fn module_error(cause: impl fmt::Display) -> HostError {
     HostError::new(HostErrorKind::Module, format!("{cause:#}"))
 }

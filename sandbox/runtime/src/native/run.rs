@@ -8,10 +8,12 @@ use manyhands_prepare::{Kind, abi};
 
 use super::checkpointer::Checkpointer;
 use super::control::{Control, Halt};
+use super::cpu_clock::cpu_time;
 use super::engine::WASM_STACK_BYTES;
 use super::events::{EventSink, RunEvent};
-use super::instance::{GuestInstance, classify_error};
+use super::instance::GuestInstance;
 use super::program::Program;
+use super::stepper::Stepper;
 use crate::checkpoint::{CheckpointError, Checkpointed, Identity, file};
 use crate::diagnostics::Diagnostics;
 use crate::failure::{AppErrorKind, HostError, HostErrorKind, Limit};
@@ -119,14 +121,19 @@ enum Exit {
     Halted(Halted),
 }
 
-impl Runner<'_> {
+impl<'a> Runner<'a> {
     fn run(mut self, diagnostics: &mut Option<Diagnostics>) -> RunReport {
         let kind = self.guest.program.kind;
         let is_resumed = self.control.resume.is_some();
+        let mut stepper = None;
         let exit = match kind {
             Kind::Command => self.run_command(),
-            Kind::Step => self.set_up().and_then(|()| self.run_steps()),
+            Kind::Step => self
+                .set_up()
+                .and_then(|()| Stepper::new(&mut self.guest))
+                .and_then(|new| self.run_steps(stepper.insert(new))),
         };
+        let is_optimised = stepper.is_some_and(|stepper| stepper.is_optimised);
         if let Some(checkpointer) = &mut self.checkpointer {
             // Stop using the folder. A failed write no longer matters, since the run is over.
             drop(checkpointer.join_writer(&mut self.guest));
@@ -152,6 +159,7 @@ impl Runner<'_> {
                 && !self.guest.program.has_warm_up
                 && !self.guest.store.data().host.hit_memory_limit,
             is_resumed,
+            is_optimised,
             ..Usage::default()
         };
         let host = &mut self.guest.store.data_mut().host;
@@ -188,8 +196,7 @@ impl Runner<'_> {
         Ok(())
     }
 
-    fn run_steps(&mut self) -> Result<Exit, Termination> {
-        let step = self.guest.export::<i32>(abi::ENTRY_STEP)?;
+    fn run_steps(&mut self, stepper: &mut Stepper<'a>) -> Result<Exit, Termination> {
         let (host, started_at) = (&self.guest.store.data().host, Instant::now());
         let cpu_max = host
             .diagnostics
@@ -203,7 +210,7 @@ impl Runner<'_> {
             if let Some(halt) = self.control.halt.take_if(|halt| halt.step <= self.step) {
                 return Ok(Exit::Halted(self.halt(&halt)?));
             }
-            match step.call(&mut self.guest.store, ()).map_err(|error| classify_error(&error))? {
+            match stepper.step(&mut self.guest, self.step)? {
                 0 => self.step += 1,
                 1 => {
                     self.step += 1;
@@ -252,18 +259,6 @@ impl Runner<'_> {
 
 fn disk_error(error: CheckpointError) -> HostError {
     HostError::new(HostErrorKind::Disk, error)
-}
-
-/// The CPU time of this thread.
-#[cfg(unix)]
-pub(super) fn cpu_time() -> Duration {
-    let clock = nix::time::ClockId::CLOCK_THREAD_CPUTIME_ID;
-    clock.now().map(Duration::from).unwrap_or_default()
-}
-
-#[cfg(windows)]
-pub(super) fn cpu_time() -> Duration {
-    cpu_time::ThreadTime::try_now().map(|time| time.as_duration()).unwrap_or_default()
 }
 
 fn millis(duration: Duration) -> u64 {

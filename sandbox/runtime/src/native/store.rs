@@ -7,7 +7,7 @@ use wasmtime::{Memory, ResourceLimiter};
 use super::events::EventSink;
 use crate::host::HostState;
 
-pub(super) struct StoreData {
+pub(crate) struct StoreData {
     pub(super) host: HostState,
     /// The guest's memory; `None` until instantiation is complete.
     pub(super) memory: Option<Memory>,

@@ -37,6 +37,7 @@ impl Invocation {
             ignored_seed: seed.is_none(),
             had_enough_memory: true,
             file_bytes_peak: Some(0),
+            is_optimised: false,
             ..Usage::default()
         };
         let mut outputs = match args[0].as_str() {

@@ -1,9 +1,9 @@
 //! Applies a slot's OS-level isolation to this process, then attempts one action.
 //!
 //! Usage: `manyhands-escapee MODE FOLDER ACTION [TARGET]`. MODE is `none`, `isolated` (FOLDER is
-//! writable) or `narrowed` (FOLDER is read-only, like the compiled code once a guest has run). The
-//! process exits with 0 if the action succeeds, exits with the errno if it fails, or is killed by
-//! seccomp with SIGSYS.
+//! writable), `narrowed` (FOLDER is read-only, like the compiled code once a guest has run) or
+//! `sealed` (as for optimised code). The process exits with 0 if the action succeeds, exits with
+//! the errno if it fails, or is killed by seccomp with SIGSYS.
 
 use std::ffi::{CString, c_long};
 use std::fs::{self, File, OpenOptions};
@@ -29,6 +29,7 @@ pub(super) fn main() -> ExitCode {
     let is_ready = match mode.as_str() {
         "none" => true,
         "isolated" => isolation::apply(&writable).is_ok(),
+        "sealed" => manyhands_worker::internal::seal().is_ok(),
         _ => isolation::apply(&writable).is_ok() && isolation::narrow(&read_only).is_ok(),
     };
     if !is_ready {
@@ -54,6 +55,7 @@ fn attempt(action: &str, target: &str) -> io::Result<()> {
         "write" => {
             OpenOptions::new().write(true).create(true).truncate(true).open(target).map(drop)
         }
+        "inspect" => fs::metadata(target).map(drop),
         "list" => fs::read_dir(target).map(drop),
         "remove" => fs::remove_file(target),
         "make-folder" => fs::create_dir(target),

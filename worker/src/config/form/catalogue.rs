@@ -52,7 +52,7 @@ const MODES: &[(&str, &str)] = &[
 
 const HALF_OF_RAM: &str = "half of the RAM";
 
-pub(super) const SETTINGS: [Setting; 16] = [
+pub(super) const SETTINGS: [Setting; 17] = [
     new("limits.in_use.cores", NumberOrText, "0", "Cores while the machine is in use (2, 25 %, …)"),
     new("limits.in_use.cpu", Number, "100", "Time spent computing while the machine is in use (%)"),
     new("limits.in_use.memory", Text, HALF_OF_RAM, "Memory limit while the machine is in use"),
@@ -78,6 +78,14 @@ pub(super) const SETTINGS: [Setting; 16] = [
         NumberOrText,
         "auto",
         "Programs to run at once (a number, or auto for one per core; --slots overrides this)",
+    )
+    .on_restart(),
+    new(
+        "optimising_tier",
+        Flag,
+        "false",
+        "Optimising tier: long jobs run faster, but in a less hardened sandbox, inside a process \
+         that can open no file or connection",
     )
     .on_restart(),
     new(

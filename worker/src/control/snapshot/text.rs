@@ -59,6 +59,7 @@ impl fmt::Display for Snapshot {
             }
             write!(f, "{slot}")?;
         }
+        self.tier.iter().try_for_each(|tier| write!(f, "{tier}"))?;
         if backlog.units > 0 {
             writeln!(f, "units waiting to run: {}", backlog.units)?;
         }

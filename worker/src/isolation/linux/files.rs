@@ -2,6 +2,7 @@
 //! TCP, abstract sockets and signals to other processes, which seccomp blocks everywhere.
 
 use std::io;
+use std::path::{Path, PathBuf};
 
 use landlock::{
     ABI, Access, AccessFs, AccessNet, CompatLevel, Compatible, LandlockStatus, PathBeneath, PathFd,
@@ -15,12 +16,17 @@ const NEWEST_ABI: ABI = ABI::V10;
 
 const NAME: &str = "files";
 
-pub(super) fn apply(allowed: &AllowedPaths) -> io::Result<IsolationLayer> {
+/// Only the `programs` may be executed.
+pub(super) fn apply(allowed: &AllowedPaths, programs: &[&Path]) -> io::Result<IsolationLayer> {
     let read = make_bitflags!(AccessFs::{ReadFile | ReadDir});
     // This excludes creating links, folders, devices and pipes, and executing files.
     let write = read | make_bitflags!(AccessFs::{WriteFile | Truncate | MakeReg | RemoveFile});
     let mut rules = deny_all().map_err(io::Error::other)?;
-    for (folders, access) in [(&allowed.readable, read), (&allowed.writable, write)] {
+    let programs: Vec<PathBuf> = programs.iter().map(PathBuf::from).collect();
+    let execute = make_bitflags!(AccessFs::{ReadFile | Execute});
+    for (folders, access) in
+        [(&allowed.readable, read), (&allowed.writable, write), (&programs, execute)]
+    {
         for folder in folders {
             let folder = PathFd::new(folder).map_err(io::Error::other)?;
             rules = rules.add_rule(PathBeneath::new(folder, access)).map_err(io::Error::other)?;

@@ -11,19 +11,20 @@ use std::io;
 use nix::libc;
 use seccompiler::{BpfProgram, SeccompAction, SeccompFilter, TargetArch, apply_filter};
 
+pub(super) use self::rules::Role;
 use crate::isolation::IsolationLayer;
 
 const NAME: &str = "system calls";
 
-pub(super) fn apply() -> io::Result<IsolationLayer> {
+pub(super) fn apply(role: Role) -> io::Result<IsolationLayer> {
     let Ok(arch) = TargetArch::try_from(std::env::consts::ARCH) else {
         return Ok(missing("no seccomp filter exists for this CPU architecture"));
     };
-    let allowed = allowed::calls().map_err(io::Error::other)?;
+    let allowed = allowed::calls(role).map_err(io::Error::other)?;
     let count = allowed.len();
     // Use `ENOSYS` instead of `EPERM`, because libraries have fallbacks only for missing calls.
     let not_implemented = SeccompAction::Errno(libc::ENOSYS.unsigned_abs());
-    let forbidden = forbidden::calls().map_err(io::Error::other)?;
+    let forbidden = forbidden::calls(role).map_err(io::Error::other)?;
     let filters = [
         SeccompFilter::new(forbidden, SeccompAction::Allow, SeccompAction::KillProcess, arch),
         SeccompFilter::new(allowed, not_implemented, SeccompAction::Allow, arch),

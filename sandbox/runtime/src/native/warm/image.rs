@@ -5,6 +5,8 @@
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 
+use crate::file_access::file_size;
+
 const BLOCK_BYTES: usize = 4096;
 
 /// The footer holds the two lengths and the hash.
@@ -38,9 +40,8 @@ impl MemoryImage {
     /// Verifies and opens an image, and also returns its metadata.
     pub(super) fn open(mut file: File, metadata_bytes_max: u64) -> io::Result<(Self, Vec<u8>)> {
         let corrupt = || io::Error::new(io::ErrorKind::InvalidData, "the file is corrupt");
-        let hashed_bytes = file.metadata()?.len().checked_sub(32).ok_or_else(corrupt)?;
+        let hashed_bytes = file_size(&file)?.checked_sub(32).ok_or_else(corrupt)?;
         let mut hasher = blake3::Hasher::new();
-        file.seek(SeekFrom::Start(0))?;
         hasher.update_reader((&mut file).take(hashed_bytes))?;
         let mut hash = [0; 32];
         file.read_exact(&mut hash)?;

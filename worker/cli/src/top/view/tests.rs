@@ -95,6 +95,7 @@ fn busy() -> Snapshot {
             computed_ms: 93_000,
         },
         compiling: None,
+        tier: None,
         sensors: vec![
             sensor("temperature", Some("61.5 °C")),
             sensor("battery", None),

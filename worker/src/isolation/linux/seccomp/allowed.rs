@@ -4,24 +4,18 @@
 use nix::libc;
 use seccompiler::{BackendError, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompRule};
 
-use super::rules::{Calls, any_of, argument_is};
+use super::rules::{Calls, Role, any_of, argument_is};
 
 /// Calls that are allowed with any arguments.
 const ALWAYS: &[libc::c_long] = &[
     // The pipes and the socket to the worker.
     libc::SYS_read,
     libc::SYS_write,
-    // Files in the allowed folders: modules, inputs, compiled code, checkpoints and outputs.
-    libc::SYS_openat,
+    // Open files.
     libc::SYS_close,
     libc::SYS_lseek,
-    libc::SYS_statx,
-    libc::SYS_newfstatat,
     libc::SYS_fstat,
     libc::SYS_fsync,
-    libc::SYS_getdents64,
-    libc::SYS_renameat2,
-    libc::SYS_unlinkat,
     // Memory for the allocator, guests, their machine code and their initial images.
     libc::SYS_brk,
     libc::SYS_mmap,
@@ -52,16 +46,49 @@ const ALWAYS: &[libc::c_long] = &[
     libc::SYS_getrusage,
     // Hash table seeds.
     libc::SYS_getrandom,
-    // Narrowing file access. These calls can only remove rights.
-    libc::SYS_landlock_create_ruleset,
-    libc::SYS_landlock_add_rule,
-    libc::SYS_landlock_restrict_self,
+    // The profiler's timer, which can signal only this process.
+    libc::SYS_timer_create,
+    libc::SYS_timer_settime,
+    libc::SYS_timer_delete,
     // Exiting.
     libc::SYS_exit,
     libc::SYS_exit_group,
 ];
 
-/// Legacy equivalents of the calls above, which libc still uses on this architecture.
+/// Calls that take paths, or concern them. A sealed process has none of them.
+const PATHS: &[libc::c_long] = &[
+    // Files in the allowed folders: modules, inputs, compiled code, checkpoints and outputs.
+    libc::SYS_openat,
+    libc::SYS_statx,
+    libc::SYS_newfstatat,
+    libc::SYS_getdents64,
+    libc::SYS_renameat2,
+    libc::SYS_unlinkat,
+    // Narrowing file access. These calls can only remove rights.
+    libc::SYS_landlock_create_ruleset,
+    libc::SYS_landlock_add_rule,
+    libc::SYS_landlock_restrict_self,
+];
+
+/// A sealed process receives descriptors instead.
+const SEALED: &[libc::c_long] = &[libc::SYS_recvmsg];
+
+/// The further calls that start clang. Landlock allows no other program.
+const COMPILER: &[libc::c_long] = &[
+    libc::SYS_execve,
+    libc::SYS_pread64,
+    libc::SYS_set_tid_address,
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_arch_prctl,
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_dup2,
+    // The loader finds clang's libraries relative to `/proc/self/exe`.
+    libc::SYS_readlinkat,
+    #[cfg(target_arch = "x86_64")]
+    libc::SYS_readlink,
+];
+
+/// Legacy equivalents of [`PATHS`], which libc still uses on this architecture.
 #[cfg(target_arch = "x86_64")]
 const LEGACY: &[libc::c_long] =
     &[libc::SYS_rename, libc::SYS_unlink, libc::SYS_open, libc::SYS_getdents];
@@ -86,9 +113,13 @@ const FILE_COMMANDS: [i32; 6] = [
 ];
 
 /// Returns the allow list.
-pub(super) fn calls() -> Result<Calls, BackendError> {
-    let mut calls: Calls =
-        ALWAYS.iter().chain(LEGACY).map(|number| (*number, Vec::new())).collect();
+pub(super) fn calls(role: Role) -> Result<Calls, BackendError> {
+    let lists: &[&[libc::c_long]] = match role {
+        Role::Slot => &[ALWAYS, PATHS, LEGACY],
+        Role::Sealed => &[ALWAYS, SEALED],
+        Role::Compiler => &[ALWAYS, PATHS, LEGACY, COMPILER],
+    };
+    let mut calls: Calls = lists.concat().into_iter().map(|number| (number, Vec::new())).collect();
     let pid = u64::from(std::process::id());
     let own_limit = |limit| SeccompRule::new(vec![argument_is(0, 0)?, argument_is(1, limit)?]);
     calls.extend([

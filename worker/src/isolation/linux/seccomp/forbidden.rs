@@ -4,7 +4,7 @@
 use nix::libc;
 use seccompiler::{BackendError, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompRule};
 
-use super::rules::Calls;
+use super::rules::{Calls, Role};
 
 const CALLS: &[libc::c_long] = &[
     // The network, and other processes' sockets.
@@ -86,10 +86,13 @@ const ARCH_CALLS: &[libc::c_long] =
 const ARCH_CALLS: &[libc::c_long] = &[];
 
 /// Returns the deny list.
-pub(super) fn calls() -> Result<Calls, BackendError> {
+pub(super) fn calls(role: Role) -> Result<Calls, BackendError> {
     let mut calls: Calls =
         CALLS.iter().chain(ARCH_CALLS).map(|number| (*number, Vec::new())).collect();
     calls.insert(libc::SYS_clone, vec![SeccompRule::new(vec![creates_process()?])?]);
+    if role == Role::Compiler {
+        calls.remove(&libc::SYS_execve);
+    }
     Ok(calls)
 }
 

@@ -4,6 +4,17 @@ use std::collections::BTreeMap;
 
 use seccompiler::{BackendError, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompRule};
 
+/// What a process is isolated for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::isolation) enum Role {
+    /// Running guests in wasmtime.
+    Slot,
+    /// Running optimised code.
+    Sealed,
+    /// Compiling optimised code.
+    Compiler,
+}
+
 /// Rules by system call number. A call without rules matches with any arguments.
 pub(super) type Calls = BTreeMap<i64, Vec<SeccompRule>>;
 

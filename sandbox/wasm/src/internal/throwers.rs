@@ -1,16 +1,18 @@
-//! Finds the calls that may throw, because the work count must be flushed before each of them.
+//! Finds the calls that may throw. Metering flushes the work count before each of them, and the
+//! optimising tier tests for an exception afterwards.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use manyhands_wasm::info::{ModuleInfo, const_function, to_u32};
 use wasmparser::{BinaryReaderError, FuncType, FunctionBody, Operator};
+
+use crate::info::{ModuleInfo, const_function, to_u32};
 
 /// A call graph node: the functions come first, followed by one node per type for indirect calls.
 type Node = u32;
 
 /// The functions that may throw. Imported functions never do.
 #[derive(Debug, Default)]
-pub(super) struct Throwers {
+pub struct Throwers {
     /// Whether each node may throw; empty if the module has no tags.
     nodes: Vec<bool>,
     /// The node for indirect calls of each type.
@@ -18,10 +20,10 @@ pub(super) struct Throwers {
 }
 
 impl Throwers {
-    /// Analyses an unmetered module. Metering does not change which functions may throw.
+    /// Analyses a module. Metering does not change which functions may throw.
     ///
     /// `observer` is an import that needs the current count too, and so is treated as if it threw.
-    pub(super) fn analyse(
+    pub fn analyse(
         info: &ModuleInfo<'_>,
         observer: Option<u32>,
     ) -> Result<Self, BinaryReaderError> {
@@ -45,7 +47,7 @@ impl Throwers {
     }
 
     /// Whether `operator` is a call that may throw.
-    pub(super) fn throws(&self, operator: &Operator<'_>) -> bool {
+    pub fn throws(&self, operator: &Operator<'_>) -> bool {
         let node = match operator {
             Operator::Call { function_index } => Some(function_index),
             Operator::CallIndirect { type_index, .. } => self.type_nodes.get(*type_index as usize),

@@ -1,0 +1,7 @@
+//! Writes LLVM IR as text.
+
+mod builder;
+mod value;
+
+pub(crate) use self::builder::{Builder, Label, METADATA, Odds, Region, Variable};
+pub(crate) use self::value::{Type, Value, list};

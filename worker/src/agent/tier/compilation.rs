@@ -1,0 +1,130 @@
+//! Runs one compilation for the optimising tier at a time, in the background.
+
+use std::collections::BTreeSet;
+use std::env;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use manyhands_core::base::time::Span;
+use manyhands_core::internal::tier::Order;
+use manyhands_os::user_cache;
+use manyhands_sandbox::internal::tier::CLANG;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+
+use crate::agent::throttle::{DutyCycle, Throttle};
+use crate::clock;
+use crate::slots::SlotCommand;
+use crate::slots::optimiser::{OptimiseSpec, Optimiser, OptimiserError};
+
+/// At the lowest priority, a busy machine may leave the compiler no time for a while.
+const IDLE_MAX: Duration = Duration::from_secs(300);
+
+/// The compiler's memory limit: a base amount, and a multiple of the module's size.
+const MEMORY_BYTES_MIN: u64 = 1 << 30;
+const MEMORY_PER_MODULE_BYTE: u64 = 20;
+
+/// The compiler that `manyhands cc --install compiler` has installed, or else the system's of the
+/// same version.
+pub(super) fn find_clang() -> Option<PathBuf> {
+    let prefix = CLANG.replace("clang", "compiler");
+    let installed = user_cache::folder("cc").map(|cache| cache.join(prefix).join("bin"));
+    let path = env::var_os("PATH");
+    let folders = installed.into_iter().chain(path.iter().flat_map(env::split_paths));
+    folders.map(|folder| folder.join(CLANG)).find(|it| it.is_absolute() && it.is_file())
+}
+
+/// The end of a compilation.
+#[derive(Debug)]
+pub(super) struct Compiled {
+    pub(super) module: [u8; 32],
+    pub(super) functions: BTreeSet<u32>,
+    pub(super) cpu: Span,
+    pub(super) result: Result<(), OptimiserError>,
+}
+
+#[derive(Debug)]
+pub(super) struct Compilation {
+    command: SlotCommand,
+    memory_bytes_max: u64,
+    /// The module in progress, and the compiler's memory limit.
+    current: Option<([u8; 32], u64)>,
+    task: JoinSet<Compiled>,
+    duty_cycle: watch::Sender<DutyCycle>,
+}
+
+impl Compilation {
+    pub(super) fn new(command: SlotCommand, memory_bytes_max: u64) -> Self {
+        let duty_cycle = watch::Sender::new(DutyCycle::STOPPED);
+        Self { command, memory_bytes_max, current: None, task: JoinSet::new(), duty_cycle }
+    }
+
+    pub(super) fn module(&self) -> Option<[u8; 32]> {
+        self.current.map(|(module, _)| module)
+    }
+
+    pub(super) fn memory_bytes(&self) -> Option<u64> {
+        self.current.map(|(_, bytes)| bytes)
+    }
+
+    pub(super) fn throttle(&self, duty_cycle: DutyCycle) {
+        self.duty_cycle
+            .send_if_modified(|current| std::mem::replace(current, duty_cycle) != duty_cycle);
+    }
+
+    /// The process stays suspended until [`throttle`](Self::throttle) lets it run.
+    pub(super) fn start(&mut self, module: ([u8; 32], PathBuf), clang: PathBuf, order: Order) {
+        let ((module_digest, module_path), Order { functions, cpu_max }) = (module, order);
+        let module_bytes = module_path.metadata().map_or(0, |it| it.len());
+        let memory_bytes =
+            self.memory_bytes_max.min(MEMORY_BYTES_MIN + MEMORY_PER_MODULE_BYTE * module_bytes);
+        let (cpu_max, idle_max) = (clock::duration(cpu_max), IDLE_MAX);
+        let spec = OptimiseSpec {
+            module_path,
+            module_digest,
+            functions,
+            clang,
+            cpu_max,
+            idle_max,
+            memory_bytes,
+        };
+        self.current = Some((module_digest, memory_bytes));
+        self.throttle(DutyCycle::STOPPED);
+        let (command, throttle) =
+            (self.command.clone(), Throttle::new(self.duty_cycle.subscribe(), 0));
+        self.task.spawn(async move {
+            let (functions, mut cpu) = (spec.functions.clone(), Duration::ZERO);
+            let result = compile(&command, spec, throttle, &mut cpu).await;
+            let cpu = Span(u64::try_from(cpu.as_millis()).unwrap_or(u64::MAX));
+            Compiled { module: module_digest, functions, cpu, result }
+        });
+    }
+
+    /// Waits for the compilation in progress, or forever. Cancel safe.
+    pub(super) async fn next(&mut self) -> Compiled {
+        let joined = self.task.join_next().await;
+        self.current = None;
+        match joined {
+            Some(Ok(compiled)) => compiled,
+            Some(Err(_)) | None => std::future::pending().await,
+        }
+    }
+}
+
+async fn compile(
+    command: &SlotCommand,
+    spec: OptimiseSpec,
+    mut throttle: Throttle,
+    cpu: &mut Duration,
+) -> Result<(), OptimiserError> {
+    let mut optimiser = Optimiser::start(command, spec).await?;
+    let result = loop {
+        tokio::select! {
+            result = optimiser.wait() => break result,
+            is_running = throttle.next_change() => optimiser.set_running(is_running),
+        }
+    };
+    *cpu = optimiser.cpu_time();
+    result?;
+    optimiser.finish().await
+}
