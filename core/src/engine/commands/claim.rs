@@ -75,7 +75,8 @@ pub(crate) fn decide(loaded: Loaded, claim: &Claim, cx: &mut Context<'_>) -> Dec
         job.counts.open += 1;
         *job.started_ahead_mut() += 1;
         rows.create_unit(WorkUnit::new(unit));
-        let grant = lease(&mut rows, unit, lessee, cx);
+        // The host has computed the unit already, in wasmtime.
+        let grant = LeaseGrant { allows_tier: false, ..lease(&mut rows, unit, lessee, cx) };
         if let Some(replica) = rows.replica_mut(grant.replica) {
             replica.set_commitment(Some(Box::new(result_hash)));
         }
