@@ -1,8 +1,9 @@
-//! Jobs on workers with the tier.
+//! Jobs on workers with the tier. Each computes for about a minute before it is compiled.
 
 use std::fs;
 
 use manyhands_test_support::process::children;
+use manyhands_test_support::trial::needs_full_run;
 use nix::sys::signal::{Signal, kill};
 use serde_json::Value;
 
@@ -35,6 +36,7 @@ fn status_text(grid: &Grid, worker: &str) -> String {
 
 pub(crate) fn job_moves_to_the_tier_and_survives_crashes() -> Result<(), String> {
     clang()?;
+    needs_full_run()?;
     let mut grid = Grid::start();
     grid.add_worker("fast", "ada", TIER);
     let warm_up = submit_tests(&grid, 1_000, 1);
@@ -77,7 +79,7 @@ const FAILING: &str = r#"(module (memory (export "memory") 1)
 
 pub(crate) fn long_unit_switches_midway_and_only_wasmtime_fails_it() -> Result<(), String> {
     clang()?;
-    manyhands_test_support::trial::needs_full_run()?;
+    needs_full_run()?;
     let mut grid = Grid::start();
     grid.add_worker("fast", "ada", TIER);
     fs::write(grid.path("failing.wasm"), wat::parse_str(FAILING).unwrap()).unwrap();
@@ -99,6 +101,7 @@ pub(crate) fn long_unit_switches_midway_and_only_wasmtime_fails_it() -> Result<(
 
 pub(crate) fn units_stay_in_wasmtime_without_a_working_compiler() -> Result<(), String> {
     clang()?;
+    needs_full_run()?;
     let mut grid = Grid::start();
     grid.set_environment(
         "ada",
