@@ -58,7 +58,7 @@ pub(crate) fn job_moves_to_the_tier_and_survives_crashes() -> Result<(), String>
     assert_eq!(counters, [0, 0]);
 
     grid.stop_coordinator();
-    grid.set("optimising_tier = false");
+    grid.set("optimising_tier = false\n");
     grid.start_coordinator();
     submit_tests(&grid, 1_000, 1);
     wait_for_state(&grid, "fast", "not-allowed");
@@ -117,7 +117,9 @@ pub(crate) fn units_stay_in_wasmtime_without_a_working_compiler() -> Result<(), 
         status.contains("primes: in wasmtime") && status.contains("output is invalid"),
         "{status}"
     );
-    grid.wait_until_ended(job, grid.job(job)["units"]["done"].as_u64().unwrap() + 1);
+    let done = |grid: &Grid| grid.job(job)["units"]["done"].as_u64().unwrap();
+    let done_before = done(&grid);
+    grid.wait_until(|grid| done(grid) > done_before);
     assert_eq!(grid.host("ada")["errors"], 0);
     Ok(())
 }
