@@ -98,7 +98,7 @@ impl CompiledJob {
         let Prepared { bytes, digest, .. } = prepare(wasm)?;
         let mut sandbox = Sandbox::new(None)?;
         sandbox.compile_on(available_parallelism().map_or(1, NonZero::get));
-        Ok(Self { prepared: digest, program: sandbox.load(&digest, || Ok(bytes))? })
+        Ok(Self { prepared: digest, program: sandbox.load_prepared(&digest, || Ok(bytes))? })
     }
 
     /// Runs `unit` twice and compares. The diagnostics are those of the first run.

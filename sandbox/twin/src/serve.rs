@@ -66,7 +66,7 @@ impl Serve {
                 BenchmarkSandbox::plain()?.load(&tune(&without_metering(&prepared.bytes)?)?)?
             }
             Form::Metered | Form::Resumable => {
-                Sandbox::new(None)?.load(&prepared.digest, || Ok(prepared.bytes))?
+                Sandbox::new(None)?.load_prepared(&prepared.digest, || Ok(prepared.bytes))?
             }
             Form::Optimised => optimise(&prepared, &unit, &mut compiling)?,
         };
@@ -89,7 +89,8 @@ fn optimise(
     unit: &Unit,
     compiling: &mut Duration,
 ) -> Result<Program, Failure> {
-    let mut program = Sandbox::new(None)?.load(&prepared.digest, || Ok(prepared.bytes.clone()))?;
+    let mut program =
+        Sandbox::new(None)?.load_prepared(&prepared.digest, || Ok(prepared.bytes.clone()))?;
     program.set_sampled(true);
     let mut cpu_ms = 0;
     while cpu_ms < PROFILE_MS {

@@ -86,7 +86,7 @@ pub(crate) fn run_trial(arguments: &[OsString]) -> Result<ExitCode, Failure> {
     let cache = journal.and_then(|it| code_cache(it.as_ref()));
     let sandbox = Sandbox::new(cache.as_deref()).or_else(|_| Sandbox::new(None));
     let sandbox = sandbox.map_err(Failure::failed)?;
-    let program = sandbox.load(&prepared.digest, || Ok(prepared.bytes));
+    let program = sandbox.load_prepared(&prepared.digest, || Ok(prepared.bytes));
     let program = program.map_err(Failure::failed)?;
     let mut unit = unit(arguments, module)?;
     let report = run(&program, unit.clone(), Control::default());

@@ -210,7 +210,7 @@ impl Runner {
         let index = self.loaded.iter().position(|program| program.digest() == digest);
         let mut program = match index.and_then(|index| self.loaded.remove(index)) {
             Some(program) => program,
-            None => self.sandbox.load(digest, || fs::read(&spec.module_path))?,
+            None => self.sandbox.load_prepared(digest, || fs::read(&spec.module_path))?,
         };
         program.set_sampled(spec.tier != TierMode::Off);
         self.loaded.truncate(PROGRAMS_MAX - 1);

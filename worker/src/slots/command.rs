@@ -61,7 +61,7 @@ pub struct SlotCommand {
 pub struct RunSpec {
     /// The prepared module, which is read only if no slot has compiled it yet.
     pub module_path: PathBuf,
-    /// The digest of the prepared module.
+    /// The digest that `manyhands_prepare::prepare` has returned. The slot trusts it.
     pub module_digest: [u8; 32],
     /// The guest's arguments, starting with the program name.
     pub args: Vec<String>,

@@ -51,7 +51,7 @@ impl Sandbox {
     /// the program, which is also cached.
     ///
     /// # Errors
-    /// As for [`Sandbox::load`], or if the tier does not support the module.
+    /// As for [`Sandbox::load_prepared`], or if the tier does not support the module.
     pub fn translate(
         &self,
         digest: &[u8; 32],

@@ -75,6 +75,31 @@ impl Sandbox {
         digest: &[u8; 32],
         read: impl FnOnce() -> io::Result<Vec<u8>>,
     ) -> Result<Program, HostError> {
+        self.load_prepared(digest, || {
+            let bytes = read()?;
+            // `load_prepared` reports a damaged module.
+            let is_intact = blake3::hash(&bytes) == *digest;
+            if is_intact && prepare(&bytes).map_err(io::Error::other)?.digest != *digest {
+                return Err(io::Error::other(
+                    "the program was submitted with an incompatible Manyhands release; \
+                     resubmit the job",
+                ));
+            }
+            Ok(bytes)
+        })
+    }
+
+    /// Like [`Self::load`], for a `digest` that this machine has got from [`prepare`]. The module
+    /// is not prepared again.
+    ///
+    /// # Errors
+    /// [`HostErrorKind::Module`] if the bytes are unreadable, or do not match the digest.
+    #[doc(hidden)]
+    pub fn load_prepared(
+        &self,
+        digest: &[u8; 32],
+        read: impl FnOnce() -> io::Result<Vec<u8>>,
+    ) -> Result<Program, HostError> {
         if let Some(module) = self.cached(digest) {
             return self.link(*digest, &module);
         }
@@ -156,16 +181,10 @@ impl Sandbox {
     }
 }
 
-/// Checks that `bytes` are the prepared module with this digest.
+/// Checks that `bytes` have this digest.
 pub(crate) fn verify(digest: &[u8; 32], bytes: &[u8]) -> Result<(), HostError> {
     if blake3::hash(bytes) != *digest {
         return Err(module_error("the program is damaged: its checksum is wrong"));
-    }
-    if prepare(bytes).map_err(module_error)?.digest != *digest {
-        return Err(module_error(
-            "the program was submitted with an incompatible Manyhands release; \
-                 resubmit the job",
-        ));
     }
     Ok(())
 }

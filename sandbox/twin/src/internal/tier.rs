@@ -136,7 +136,7 @@ fn run_guest(native: &Sandbox, case: &Case, guest: Guest, object: &[u8]) -> io::
         result.detail += &format!(", work {}", report.usage.work);
         (result, report.outcome)
     };
-    let reference = native.load(&prepared.digest, || Ok(prepared.bytes));
+    let reference = native.load_prepared(&prepared.digest, || Ok(prepared.bytes));
     let (expected, outcome) = run(reference.map_err(io::Error::other)?, 0, 0);
     let has_trapped = matches!(
         outcome,
