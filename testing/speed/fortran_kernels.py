@@ -106,7 +106,9 @@ def measure(name: str, native: Native, sandbox: Sandboxed) -> float:
         times *= 4
         seconds = run(times, native=native)["native"] - start["native"]
     total = run(round(times * NATIVE_S / seconds), native=native, sandbox=sandbox)
-    return (total["sandbox"] - start["sandbox"]) / (total["native"] - start["native"])
+    # The start varies by more than the fastest kernels take.
+    sandbox_s = max(total["sandbox"] - start["sandbox"], NATIVE_S / 100)
+    return sandbox_s / (total["native"] - start["native"])
 
 
 def measure_program(text: str, names: list[str], args: argparse.Namespace) -> dict[str, float]:

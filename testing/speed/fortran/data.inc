@@ -10,7 +10,7 @@ end type
 
 ! Inputs: vectors, matrices and masks. `reversed` is a permutation.
 real(8) :: v(n * n), w(n * n), x(n), y(n), a(n, n), b(n, n)
-integer :: k(n * n), j(n, n), reversed(n * n), shifts(n), length
+integer :: k(n * n), j(n, n), reversed(n * n), shifts(n), length, along
 logical :: m(n * n), mm(n, n)
 character(20) :: words(n)
 type(point) :: points(n)
@@ -40,7 +40,7 @@ subroutine set_up
   w = v(n * n:1:-1)
   k = nint(1000 * v)
   reversed = [(e, e = n * n, 1, -1)]
-  x = v(:n); y = w(:n); shifts = mod(k(:n), 3); length = n
+  x = v(:n); y = w(:n); shifts = mod(k(:n), 3); length = n; along = min(length, 2)
   a = reshape(v, [n, n]); b = reshape(w, [n, n]); j = reshape(k, [n, n])
   m = mod(k, 3) /= 0; mm = mod(j, 3) /= 0
   words = '  word'; points%x = x; first%values = x; grown = x; table = a; text = ''

@@ -280,12 +280,14 @@ compile_flang_runtime() {
 archive_fortran() {
     rm -rf fortran && cp -R "$here/fortran" . && cd fortran
     local c="$with_passes $gfortran_options -I../layer -isystem $include/openmp"
-    compile "$c" ./*.c
+    compile "$c" gnu.c modules.c statement.c transfers.c units.c
     compile "$with_passes $flang_options" ./*.cc
     # These are inlined into programs.
     compile "$c -flto" openmp.c
     compile "$with_passes -flto -fcx-fortran-rules" arithmetic.c bounds.c
-    compile "$with_passes $flang_options -flto -I." arrays/*.cc
+    # Their loops are unrolled and vectorised afterwards, when ranks and strides are known.
+    local later="-fno-vectorize -fno-slp-vectorize -mllvm -unroll-runtime=false"
+    compile "$with_passes $flang_options -flto $later -I." arrays/*.cc
     rm -f "$lib/libmanyhands-fortran.a"
     "$AR" qcs "$lib/libmanyhands-fortran.a" ./*.o arrays/*.o ../gcc/libgfortran/*/*.o \
         ../llvm/flang-rt/lib/runtime/*.o

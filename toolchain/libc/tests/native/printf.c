@@ -57,6 +57,8 @@ int main(void) {
     SHOW("%Ld %qd %Zu %'d %jd", LLONG_MIN, 1LL << 40, sizeof(int), 1234567, 1LL << 50);
     SHOW("%hhd %hhu %hd %hu %llx %#b", 200, -1, 70000, -1, -1LL, 5);
     SHOW("%llf %Lg %lf %'.2f %+012.3Le %a %#.0f", 1.5L, 1e-4000L, 2.5, 1234.5, 1e400L, 0.1, 2.0);
+    SHOW("%+-#.*e|%+-#.*f|%#09.2f|%#f", 7, -0.1, 3, 2.0005, -2.5, 0.0);
+    SHOW("%#.0e|%#g|%#.3G", 2.5, 2.0, 1e9);
     SHOW("%*d|%-*d|%*d|%.*f|%.*s|", 4, 1, 4, 2, -4, 3, -1, 0.5, 2, "abc");
     SHOW("%c%3c%-3c|%05s|%lc|%5ls|%.2S", 'a', 'b', 'c', "x", L'w', L"wide", L"wide");
     SHOW("%d%, (%) %y %-08.3k %5% 10%\n%d", 1, 2);

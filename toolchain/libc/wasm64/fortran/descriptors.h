@@ -1,11 +1,28 @@
 // Reads flang's array descriptors.
 #ifndef DESCRIPTORS_H
 #define DESCRIPTORS_H
+#include <span>
+
 #include "bridge.h"
 #include "flang-rt/runtime/descriptor.h"
 #include "flang-rt/runtime/terminator.h"
+#include "flang-rt/runtime/type-info.h"
 
 using namespace Fortran::runtime;
+using typeInfo::Component;
+using typeInfo::DerivedType;
+
+// The statement's place in the source, which flang passes to its runtime for error messages.
+#define LOCATION const char *file, int line
+
+// Null for an intrinsic type.
+inline const DerivedType *derived_type(const Descriptor &item) {
+    return item.type().IsDerived() && item.Addendum() ? item.Addendum()->derivedType() : nullptr;
+}
+
+inline std::span<const Component> components(const DerivedType &type) {
+    return {type.component().OffsetElement<Component>(), type.component().InlineElements()};
+}
 
 // The first element, as a scalar.
 inline variable first_element(const Descriptor &array) {

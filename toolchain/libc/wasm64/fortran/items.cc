@@ -3,16 +3,12 @@
 #include <cstring>
 #include <new>
 #include <optional>
-#include <span>
 
 #include "descriptors.h"
 #include "flang-rt/runtime/namelist.h"
-#include "flang-rt/runtime/type-info.h"
 
 using Fortran::common::DefinedIo;
 using io::NonTbpDefinedIoTable;
-using typeInfo::Component;
-using typeInfo::DerivedType;
 using typeInfo::SpecialBinding;
 
 struct defined_io {
@@ -26,15 +22,10 @@ namespace {
 
 enum Direction { Input, Output };
 
-const DerivedType *derived_type(const Descriptor &item) {
-    return item.type().IsDerived() && item.Addendum() ? item.Addendum()->derivedType() : nullptr;
-}
-
 // Calls `visit` with each component of one element and its descriptor, while it returns true.
 template <typename Visit>
 bool each_component(const Descriptor &item, const SubscriptValue *at, Visit visit) {
-    const Descriptor &list = derived_type(item)->component();
-    for (const Component &component : std::span(list.OffsetElement<Component>(), list.Elements())) {
+    for (const Component &component : components(*derived_type(item))) {
         StaticDescriptor<RANK_MAX, true> storage;
         Terminator terminator;
         component.CreatePointerDescriptor(storage.descriptor(), item, terminator, at);
@@ -160,7 +151,6 @@ statement *with_file(statement *self, const variable &file) {
 } // namespace
 
 #define FORMAT const char *format, size_t format_length, const Descriptor *format_array
-#define LOCATION const char *file, int line
 #define UNUSED_SCRATCH void **, size_t
 
 #define ENTRY_POINTS(direction)                                                                    \

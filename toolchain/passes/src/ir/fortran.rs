@@ -10,6 +10,8 @@ mod barriers;
 pub mod bounds;
 mod closures;
 mod extended;
+mod extrema;
+mod gathers;
 mod guards;
 mod locals;
 mod module;
@@ -54,6 +56,8 @@ pub fn lower(ir: &str, options: &Options) -> String {
         barriers::remove_redundant(function);
         module.globals.extend(locals::initialise(function, &types, options));
     }
+    extrema::use_branches(&mut module);
+    gathers::keep_scalar(&mut module);
     temporaries::use_stack(&mut module, options.locals);
     threadprivate::declare_pure(&mut module);
     closures::replace_trampolines(&mut module);

@@ -36,8 +36,12 @@ program arrays
   do n = 0, 3, 3
     call intrinsics(cube(:, :n, :), n)
     call intrinsics(cube(2:1:-1, n:1:-1, ::2), n)
+    call along_each_dimension(cube(:, :n, :))
+    call along_each_dimension(cube(2:1:-1, n:1:-1, ::2))
     call assignments(cube(2, :n, :), n)
   end do
+  call along_each_dimension(cube)
+  call extrema
   call structures
   call negate(cube(2, 2:, ::2), 4)
   print *, cube
@@ -70,6 +74,50 @@ contains
       print *, iparity(int(a, 2), dim)
       print '(*(es25.16e3))', norm2(x, dim), norm2(real(x), dim)
       print *, findloc(a, 7, dim, back=.true.), findloc(x, 0d0, dim, kind=8)
+    end do
+  end subroutine
+
+  subroutine along_each_dimension(a)
+    integer :: a(:, :, :), dim, shift
+    integer, allocatable :: each(:, :)
+    real(8) :: x(size(a, 1), size(a, 2), size(a, 3))
+    character(2) :: words(size(a, 1), size(a, 2), size(a, 3))
+
+    x = a / 0.7d0 + 1d9 * mod(a, 2)
+    words = achar(65 + a) // '.'
+    do dim = 1, 3
+      print *, sum(a, dim), sum(int(a, 2), dim), sum(x, dim), sum(cmplx(x, a, 8), dim)
+      print *, product(x, dim), maxval(a, dim), minval(x, dim)
+      print *, maxloc(a, dim), minloc(a, dim, kind=8)
+      print *, all(a > 2, dim), any(a > 8, dim), count(a > 4, dim), count(logical(a > 4, 1), dim)
+      ! With a MASK, gfortran 12 gives no elements for an empty dimension.
+      if (size(a) == 0) cycle
+      print *, product(int(a, 8), dim, a > 2), sum(real(x), dim, a > 2), minloc(x, dim, a > 6)
+      print *, minval(x, dim, a > 6), maxval(real(x), dim, a > 6)
+      each = sum(a, dim) - 4 * size(a, dim)
+      do shift = -5, 5, 2
+        print *, cshift(a, shift, dim), eoshift(a, int(shift, 8), dim=dim)
+        print *, eoshift(x, shift, -1d0, dim), eoshift(words, shift, dim=dim)
+        print *, cshift(words, shift, dim), eoshift(a, shift, each, dim)
+      end do
+      print *, cshift(x, each, dim), eoshift(a, each, 99, dim), eoshift(cmplx(a), each, dim=dim)
+    end do
+  end subroutine
+
+  subroutine extrema
+    use ieee_arithmetic
+    real :: nan, infinity, v(3, 5)
+    integer :: dim
+
+    nan = ieee_value(nan, ieee_quiet_nan)
+    infinity = ieee_value(nan, ieee_positive_inf)
+    v = reshape([nan, nan, nan, nan, 2., 1., 1., nan, 1., -infinity, -infinity, nan, 3., 4., 4.], &
+                shape(v))
+    do i = 1, 5
+      print *, maxval(v(:, i)), minval(v(:, i)), maxloc(v(:, i)), minloc(v(:, i), v(:, 5) > 3)
+    end do
+    do dim = 1, 2
+      print *, maxval(v, dim), minval(v, dim), maxloc(v, dim), minloc(v, dim)
     end do
   end subroutine
 

@@ -4,7 +4,7 @@
 #include "flang/Runtime/array-constructor-consts.h"
 #include "lines.h"
 
-#define STATUS bool has_status, const Descriptor *message, SOURCE_LINE
+#define STATUS bool has_status, const Descriptor *message, LOCATION
 
 // Returns false, and changes nothing, if flang's function must allocate or report an error.
 static INLINE bool try_allocate(Descriptor &array) {
@@ -29,7 +29,8 @@ extern "C" int manyhands_allocate(Descriptor &array, int64_t *stream, STATUS, Me
 
 extern "C" int manyhands_allocate_from(Descriptor &array, const Descriptor &source, STATUS) {
     if (has_same_type(array, source) && has_same_shape(array, source) && try_allocate(array)) {
-        return copy_elements(array.OffsetElement(), source), 0;
+        copy_elements(array.OffsetElement(), source);
+        return 0;
     }
     return FLANG(AllocatableAllocateSource)(array, source, has_status, message, file, line);
 }
@@ -39,19 +40,20 @@ extern "C" int manyhands_deallocate(Descriptor &array, STATUS) {
         return FLANG(AllocatableDeallocate)(array, has_status, message, file, line);
     }
     free(array.OffsetElement());
-    return array.set_base_addr(nullptr), 0;
+    array.set_base_addr(nullptr);
+    return 0;
 }
 
-extern "C" int manyhands_move_allocation(Descriptor &to, Descriptor &from,
-                                         const typeInfo::DerivedType *type, STATUS) {
+extern "C" INLINED int manyhands_move_allocation(Descriptor &to, Descriptor &from,
+                                                 const typeInfo::DerivedType *type, STATUS) {
     if (!is_intrinsic(to) || !is_intrinsic(from) || to.OffsetElement() == from.OffsetElement()) {
         return FLANG(MoveAlloc)(to, from, type, has_status, message, file, line);
     }
     if (to.IsAllocated()) free(to.OffsetElement());
-    if (!from.IsAllocated()) return to.set_base_addr(nullptr), 0;
-    memcpy(&to.raw(), &from.raw(), Descriptor::SizeInBytes(0));
-    for (int i = 0; i < from.rank(); i++) to.GetDimension(i) = from.GetDimension(i);
-    return from.set_base_addr(nullptr), 0;
+    to.set_base_addr(from.OffsetElement()).raw().elem_len = from.ElementBytes();
+    each_dimension(to.rank(), [&](int i) INLINED { to.GetDimension(i) = from.GetDimension(i); });
+    from.set_base_addr(nullptr);
+    return 0;
 }
 
 // Makes room for `count` further elements, and returns their address. The vector's extent is the
@@ -73,14 +75,14 @@ static INLINE char *extend(ArrayConstructorVector &vector, ptrdiff_t count) {
     return to.OffsetElement(used * bytes);
 }
 
-extern "C" void manyhands_append(ArrayConstructorVector &vector, const Descriptor &values) {
+extern "C" INLINED void manyhands_append(ArrayConstructorVector &vector, const Descriptor &values) {
     if (!is_intrinsic(vector.to) || !has_same_type(vector.to, values)) {
         return FLANG(PushArrayConstructorValue)(vector, values);
     }
-    copy_elements(extend(vector, values.InlineElements()), values);
+    copy_elements(extend(vector, element_count(values)), values);
 }
 
-extern "C" void manyhands_append_scalar(ArrayConstructorVector &vector, void *value) {
+extern "C" INLINED void manyhands_append_scalar(ArrayConstructorVector &vector, void *value) {
     if (!is_intrinsic(vector.to)) return FLANG(PushArrayConstructorSimpleScalar)(vector, value);
     char *element = extend(vector, 1);
     with_size(vector.to.ElementBytes(), [&](auto bytes) { memcpy(element, value, bytes); });

@@ -1,31 +1,21 @@
 // Assignments of whole arrays and structures. Flang's general function uses a work queue, which
 // takes hundreds of instructions even for three numbers.
-#include <span>
-
-#include "flang-rt/runtime/type-info.h"
 #include "flang/Runtime/assign.h"
 #include "lines.h"
-
-using typeInfo::Component;
-using typeInfo::DerivedType;
 
 // Its header contradicts assign.h.
 extern "C" void FLANG(Destroy)(const Descriptor &);
 
 namespace {
 
-INLINE const DerivedType *derived_type(const Descriptor &array) {
-    return array.Addendum() ? array.Addendum()->derivedType() : nullptr;
-}
-
-INLINE std::span<const Component> components(const DerivedType &type) {
-    return {type.component().OffsetElement<Component>(), size_t(extent(type.component(), 0))};
+INLINE bool has_length_parameters(const DerivedType &type) {
+    return element_count(type.lenParameterKind()) > 0;
 }
 
 // Whether a value is assigned by copying its bytes.
 INLINE bool is_plain(const DerivedType *type) {
     return type == nullptr || (type->noDestructionNeeded() && type->noFinalizationNeeded() &&
-                               type->noDefinedAssignment() && type->LenParameters() == 0);
+                               type->noDefinedAssignment() && !has_length_parameters(*type));
 }
 
 // Whether the type would be plain, but for allocatable components of intrinsic types.
@@ -43,7 +33,7 @@ bool is_flat(const DerivedType &type) {
         default: return false;
         }
     }
-    return type.LenParameters() == 0;
+    return !has_length_parameters(type);
 }
 
 // Calls `visit` with each allocated component of a flat structure.
@@ -75,7 +65,7 @@ void assign_flat(char *to, const char *from, const DerivedType &type) {
 }
 
 // `from` may be a part of `to`.
-void reallocate(Descriptor &to, const Descriptor &from) {
+__attribute__((noinline)) void reallocate(Descriptor &to, const Descriptor &from) {
     char *block = allocate_bytes(total_bytes(from));
     copy_elements(block, from);
     to.raw().elem_len = from.ElementBytes();
@@ -88,46 +78,73 @@ void reallocate(Descriptor &to, const Descriptor &from) {
     to.set_base_addr(block);
 }
 
-// The arrays may overlap.
-void assign_with_gaps(const Descriptor &to, const Descriptor &from) {
+// The addresses that the elements of an array lie between.
+INLINE std::pair<char *, char *> address_range(const Descriptor &array) {
+    char *low = array.OffsetElement(), *high = low + array.ElementBytes();
+    each_dimension(array.rank(), [&](int i) INLINED {
+        ptrdiff_t bytes = (extent(array, i) - 1) * array.GetDimension(i).ByteStride();
+        low += std::min<ptrdiff_t>(bytes, 0), high += std::max<ptrdiff_t>(bytes, 0);
+    });
+    return {low, high};
+}
+
+INLINE bool may_overlap(const Descriptor &one, const Descriptor &other) {
+    auto [low, high] = address_range(one);
+    auto [other_low, other_high] = address_range(other);
+    return low < other_high && other_low < high;
+}
+
+__attribute__((noinline)) void copy_through_buffer(const Descriptor &to, const Descriptor &from) {
     alignas(16) char buffer[256];
     size_t bytes = total_bytes(from);
     char *block = bytes <= sizeof buffer ? buffer : allocate_bytes(bytes);
     gather(block, from);
-    to.IsContiguous() ? (void)memcpy(to.OffsetElement(), block, bytes) : scatter(to, block);
+    scatter(to, block);
     if (block != buffer) free(block);
 }
 
+// The arrays have the same shape and type, and may overlap.
+INLINE void assign_elements(const Descriptor &to, const Descriptor &from) {
+    if (is_contiguous(to) && is_contiguous(from)) {
+        memmove(to.OffsetElement(), from.OffsetElement(), total_bytes(from));
+    } else if (may_overlap(to, from)) {
+        copy_through_buffer(to, from);
+    } else {
+        each_line(from, [&](size_t number) INLINED {
+            copy_line(line_of(&to, 0, number), line_of(&from, 0, number));
+        });
+    }
+}
+
 // Returns false, and changes nothing, if flang's function must assign or report an error.
-bool try_assign(Descriptor &to, const Descriptor &from) {
-    // A buffer for a larger array would need much memory, which flang avoids without an overlap.
-    enum { BUFFER_BYTES_MAX = 1 << 20 };
-    const DerivedType *type = derived_type(to);
+INLINE bool try_assign(Descriptor &to, const Descriptor &from) {
+    const DerivedType *type = derived_type(from);
     if (to.raw().type != from.raw().type || to.rank() != from.rank() || !from.IsAllocated() ||
-        to.raw().extra != from.raw().extra || type != derived_type(from)) {
+        to.raw().extra != from.raw().extra || type != derived_type(to)) {
         return false;
     }
-    bool fits = to.IsAllocated() && has_same_type(to, from) && has_same_shape(to, from);
+    bool fits = to.IsAllocated() && has_same_type(from, to) && has_same_shape(from, to);
     if (!is_plain(type)) {
-        if (!fits || to.rank() > 0 || !is_flat(*type)) return false;
-        return assign_flat(to.OffsetElement(), from.OffsetElement(), *type), true;
+        if (!fits || from.rank() > 0 || !is_flat(*type)) return false;
+        assign_flat(to.OffsetElement(), from.OffsetElement(), *type);
+    } else if (fits) {
+        assign_elements(to, from);
+    } else {
+        if (!to.IsAllocatable()) return false;
+        reallocate(to, from);
     }
-    if (!fits) return to.IsAllocatable() && (reallocate(to, from), true);
-    size_t bytes = total_bytes(from);
-    if (to.IsContiguous() && from.IsContiguous()) {
-        return memmove(to.OffsetElement(), from.OffsetElement(), bytes), true;
-    }
-    return bytes <= BUFFER_BYTES_MAX && (assign_with_gaps(to, from), true);
+    return true;
 }
 
 } // namespace
 
-extern "C" void manyhands_assign(Descriptor &to, const Descriptor &from, SOURCE_LINE) {
+extern "C" INLINED void manyhands_assign(Descriptor &to, const Descriptor &from, LOCATION) {
     if (!try_assign(to, from)) FLANG(Assign)(to, from, file, line);
 }
 
 // `to` may be uninitialised.
-extern "C" void manyhands_assign_temporary(Descriptor &to, const Descriptor &from, SOURCE_LINE) {
+extern "C" INLINED void manyhands_assign_temporary(Descriptor &to, const Descriptor &from,
+                                                   LOCATION) {
     if (is_plain(derived_type(to)) && try_assign(to, from)) return;
     FLANG(AssignTemporary)(to, from, file, line);
 }

@@ -4,6 +4,12 @@
 
 namespace {
 
+__int128 integer_at(const char *address, int bytes) {
+    __int128 value = static_cast<signed char>(address[bytes - 1]) < 0 ? -1 : 0;
+    memcpy(&value, address, bytes);
+    return value;
+}
+
 // The real (0) or imaginary (1) part of a number.
 template <typename Real> Real part(const variable &number, int index) {
     if (index == 1 && number.type != COMPLEX) return 0;
@@ -73,14 +79,14 @@ INLINE void store(char *block, size_t index, __int128 value, int kind) {
     memcpy(block + index * kind, &value, kind);
 }
 
-INLINE void check(const Descriptor &array, const Descriptor *mask, SOURCE_LINE) {
+INLINE void check(const Descriptor &array, const Descriptor *mask, LOCATION) {
     if (!conforms(mask, array)) Terminator(file, line).Crash("FINDLOC: MASK= has another shape");
 }
 
 } // namespace
 
 extern "C" INLINED void FLANG(Findloc)(Descriptor &result, const Descriptor &array,
-                                       const Descriptor &value, int kind, SOURCE_LINE,
+                                       const Descriptor &value, int kind, LOCATION,
                                        const Descriptor *mask, bool is_backward) {
     check(array, mask, file, line);
     size_t count = line_count(array, 0), number = 0, found = 0;
@@ -102,7 +108,7 @@ extern "C" INLINED void FLANG(Findloc)(Descriptor &result, const Descriptor &arr
 
 extern "C" INLINED void FLANG(FindlocDim)(Descriptor &result, const Descriptor &array,
                                           const Descriptor &value, int kind, int dimension,
-                                          SOURCE_LINE, const Descriptor *mask, bool is_backward) {
+                                          LOCATION, const Descriptor *mask, bool is_backward) {
     check(array, mask, file, line);
     int along = dimension - 1;
     if (along < 0 || along >= array.rank()) {

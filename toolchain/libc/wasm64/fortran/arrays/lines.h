@@ -10,9 +10,9 @@
 
 #include "descriptors.h"
 
-#define INLINE __attribute__((always_inline)) inline
+// The first is for lambdas and exported functions, and the second for local ones.
 #define INLINED __attribute__((always_inline))
-#define SOURCE_LINE const char *file, int line
+#define INLINE INLINED inline
 
 // The elements along one dimension.
 struct Line {
@@ -21,6 +21,10 @@ struct Line {
     size_t element_bytes;
 
     INLINE char *address(ptrdiff_t index) const { return start + index * stride; }
+
+    INLINE Line part(ptrdiff_t first, ptrdiff_t end) const {
+        return {address(first), stride, end - first, element_bytes};
+    }
 
     template <typename Value> INLINE Value value(ptrdiff_t index) const {
         Value result;
@@ -41,10 +45,27 @@ INLINE ptrdiff_t extent(const Descriptor &array, int dimension) {
     return array.GetDimension(dimension).Extent();
 }
 
+// A loop over the dimensions would be unrolled too late for constants to propagate through it.
+template <typename Visit> INLINE void each_dimension(int rank, Visit visit) {
+    if (rank > 0) visit(0);
+    if (rank > 1) visit(1);
+    if (rank > 2) visit(2);
+    for (int i = 3; i < rank; i++) visit(i);
+}
+
 INLINE size_t line_count(const Descriptor &array, int along) {
     size_t count = 1;
-    for (int i = 0; i < array.rank(); i++) count *= i == along ? 1 : extent(array, i);
+    each_dimension(array.rank(),
+                   [&](int i) INLINED { count *= i == along ? 1 : extent(array, i); });
     return count;
+}
+
+INLINE size_t element_count(const Descriptor &array) { return line_count(array, -1); }
+
+// Calls `visit` with the number of each line along the first dimension. A vector needs no loop.
+template <typename Visit> INLINE void each_line(const Descriptor &array, Visit visit) {
+    if (array.rank() == 1) return visit(0);
+    for (size_t number = 0, count = line_count(array, 0); number < count; number++) visit(number);
 }
 
 // Lines are numbered in the order of the elements. A scalar is repeated along any line.
@@ -52,7 +73,7 @@ INLINE Line line_of(const Descriptor *array, int along, size_t number) {
     if (array == nullptr) return {};
     Line result{array->OffsetElement(), 0, 1, array->ElementBytes()};
     int last = array->rank() - 1 - (along == array->rank() - 1);
-    for (int i = 0; i < array->rank(); i++) {
+    each_dimension(array->rank(), [&](int i) INLINED {
         auto [_, count, stride] = array->raw().dim[i];
         if (i == along) {
             result.stride = stride, result.count = count;
@@ -61,7 +82,7 @@ INLINE Line line_of(const Descriptor *array, int along, size_t number) {
         } else {
             result.start += number % count * stride, number /= count;
         }
-    }
+    });
     return result;
 }
 
@@ -74,7 +95,9 @@ INLINE bool has_same_type(const Descriptor &one, const Descriptor &other) {
 
 INLINE bool has_same_shape(const Descriptor &one, const Descriptor &other) {
     bool is_same = one.rank() == other.rank();
-    for (int i = 0; is_same && i < one.rank(); i++) is_same = extent(one, i) == extent(other, i);
+    each_dimension(one.rank(), [&](int i) INLINED {
+        is_same = is_same && extent(one, i) == extent(other, i);
+    });
     return is_same;
 }
 
@@ -83,14 +106,27 @@ INLINE bool conforms(const Descriptor *mask, const Descriptor &array) {
 }
 
 INLINE size_t total_bytes(const Descriptor &array) {
-    return array.InlineElements() * array.ElementBytes();
+    return element_count(array) * array.ElementBytes();
 }
 
-INLINE void set_contiguous_strides(Descriptor &array) {
-    size_t stride = array.ElementBytes();
-    for (int i = 0; i < array.rank(); stride *= extent(array, i++)) {
-        array.GetDimension(i).SetByteStride(stride);
-    }
+INLINE bool is_contiguous(const Descriptor &array) {
+    ptrdiff_t bytes = array.ElementBytes();
+    bool has_gaps = false;
+    each_dimension(array.rank(), [&](int i) INLINED {
+        has_gaps |= extent(array, i) != 1 && array.GetDimension(i).ByteStride() != bytes;
+        bytes *= extent(array, i);
+    });
+    return !has_gaps || bytes == 0;
+}
+
+// Returns the size of all elements.
+INLINE size_t set_contiguous_strides(Descriptor &array) {
+    size_t bytes = array.ElementBytes();
+    each_dimension(array.rank(), [&](int i) INLINED {
+        array.GetDimension(i).SetByteStride(bytes);
+        bytes *= extent(array, i);
+    });
+    return bytes;
 }
 
 INLINE char *allocate_bytes(size_t bytes) {
@@ -106,13 +142,10 @@ INLINE char *allocate_result(Descriptor &result, int type, size_t bytes, int ran
     auto &raw = result.raw();
     raw.elem_len = bytes, raw.version = CFI_VERSION, raw.rank = rank, raw.type = type;
     raw.attribute = CFI_attribute_allocatable, raw.extra = 0;
-    for (int i = 0; i < rank; i++) {
-        ptrdiff_t count = extent_of(i);
-        raw.dim[i] = {1, count, static_cast<ptrdiff_t>(bytes)};
-        bytes *= count;
-    }
-    char *block = allocate_bytes(bytes);
-    return raw.base_addr = block, block;
+    each_dimension(rank, [&](int i) INLINED { raw.dim[i] = {1, ptrdiff_t(extent_of(i)), 0}; });
+    char *block = allocate_bytes(set_contiguous_strides(result));
+    raw.base_addr = block;
+    return block;
 }
 
 // The same for a reduction of `array` along one dimension.
@@ -129,28 +162,32 @@ template <typename Work> INLINE void with_size(size_t bytes, Work work) {
     work(bytes);
 }
 
+// Copies all of `from`. The lines do not overlap.
+INLINE void copy_line(Line to, Line from) {
+    with_size(from.element_bytes, [&](auto bytes) INLINED {
+        if (to.stride == ptrdiff_t(bytes) && from.stride == ptrdiff_t(bytes)) {
+            memcpy(to.start, from.start, from.count * bytes);
+            return;
+        }
+#pragma clang loop vectorize(disable)
+        for (ptrdiff_t i = 0; i < from.count; i++) memcpy(to.address(i), from.address(i), bytes);
+    });
+}
+
 // Copies the elements of `array` to `block`, or back.
 template <bool IS_BACK = false> INLINE void gather(char *block, const Descriptor &array) {
-    with_size(array.ElementBytes(), [&](auto bytes) INLINED {
-        for (size_t number = 0, count = line_count(array, 0); number < count; number++) {
-            Line line = line_of(&array, 0, number);
-            for (ptrdiff_t i = 0; i < line.count; i++, block += bytes) {
-                memcpy(IS_BACK ? line.address(i) : block, IS_BACK ? block : line.address(i), bytes);
-            }
-        }
+    size_t bytes = array.ElementBytes();
+    each_line(array, [&](size_t number) INLINED {
+        Line line = line_of(&array, 0, number), packed{block, ptrdiff_t(bytes), line.count, bytes};
+        copy_line(IS_BACK ? line : packed, IS_BACK ? packed : line);
+        block += line.count * bytes;
     });
 }
 
 INLINE void scatter(const Descriptor &array, char *block) { gather<true>(block, array); }
 
 INLINE void copy_elements(char *block, const Descriptor &array) {
-    if (!array.IsContiguous()) return gather(block, array);
+    if (!is_contiguous(array)) return gather(block, array);
     memcpy(block, array.OffsetElement(), total_bytes(array));
-}
-
-inline __int128 integer_at(const char *address, int bytes) {
-    __int128 value = static_cast<signed char>(address[bytes - 1]) < 0 ? -1 : 0;
-    memcpy(&value, address, bytes);
-    return value;
 }
 #endif

@@ -2,19 +2,23 @@
 #include "flang/Runtime/assign.h"
 #include "lines.h"
 
+extern "C" INLINED bool manyhands_is_contiguous(const Descriptor &array) {
+    return is_contiguous(array);
+}
+
 extern "C" INLINED void manyhands_copy_in(Descriptor &packed, const Descriptor &section,
-                                          SOURCE_LINE) {
+                                          LOCATION) {
     if (!is_intrinsic(section)) return FLANG(CopyInAssign)(packed, section, file, line);
     gather(allocate_result(packed, section.raw().type, section.ElementBytes(), section.rank(),
                            [&](int i) INLINED { return extent(section, i); }),
            section);
-    for (int i = 0; i < section.rank(); i++) {
+    each_dimension(section.rank(), [&](int i) INLINED {
         packed.GetDimension(i).SetLowerBound(section.GetDimension(i).LowerBound());
-    }
+    });
 }
 
 // `section` is null if the callee does not modify it.
-extern "C" INLINED void manyhands_copy_out(Descriptor *section, Descriptor &packed, SOURCE_LINE) {
+extern "C" INLINED void manyhands_copy_out(Descriptor *section, Descriptor &packed, LOCATION) {
     if (!is_intrinsic(packed)) return FLANG(CopyOutAssign)(section, packed, file, line);
     if (section != nullptr) scatter(*section, packed.OffsetElement());
     free(packed.OffsetElement());

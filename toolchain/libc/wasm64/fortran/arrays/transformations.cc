@@ -13,7 +13,7 @@ static INLINE ptrdiff_t count_true(const Descriptor &mask) {
 }
 
 extern "C" INLINED void manyhands_spread(Descriptor &result, const Descriptor &source,
-                                         int dimension, int64_t copies, SOURCE_LINE) {
+                                         int dimension, int64_t copies, LOCATION) {
     int along = dimension - 1, rank = source.rank() + 1;
     if (!is_intrinsic(source) || along < 0 || along >= rank || copies < 1) {
         return FLANG(Spread)(result, source, dimension, copies, file, line);
@@ -41,8 +41,8 @@ extern "C" INLINED void manyhands_spread(Descriptor &result, const Descriptor &s
     });
 }
 
-extern "C" void manyhands_pack(Descriptor &result, const Descriptor &source, const Descriptor &mask,
-                               const Descriptor *vector, SOURCE_LINE) {
+extern "C" INLINED void manyhands_pack(Descriptor &result, const Descriptor &source,
+                                       const Descriptor &mask, const Descriptor *vector, LOCATION) {
     bool is_usual = is_intrinsic(source) && has_same_shape(source, mask);
     ptrdiff_t selected = is_usual ? count_true(mask) : 0;
     Line rest = line_of(vector, 0, 0);
@@ -64,10 +64,11 @@ extern "C" void manyhands_pack(Descriptor &result, const Descriptor &source, con
     });
 }
 
-extern "C" void manyhands_unpack(Descriptor &result, const Descriptor &vector,
-                                 const Descriptor &mask, const Descriptor &field, SOURCE_LINE) {
+extern "C" INLINED void manyhands_unpack(Descriptor &result, const Descriptor &vector,
+                                         const Descriptor &mask, const Descriptor &field,
+                                         LOCATION) {
     Line values = line_of(&vector, 0, 0);
-    bool is_short = size_t(values.count) < mask.InlineElements() && values.count < count_true(mask);
+    bool is_short = size_t(values.count) < element_count(mask) && values.count < count_true(mask);
     if (!is_intrinsic(vector) || !has_same_type(vector, field) || !conforms(&field, mask) ||
         is_short) {
         return FLANG(Unpack)(result, vector, mask, field, file, line);
@@ -87,9 +88,9 @@ extern "C" void manyhands_unpack(Descriptor &result, const Descriptor &vector,
 // Flang generates the loops itself unless there is an ORDER.
 extern "C" void manyhands_reshape(Descriptor &result, const Descriptor &source,
                                   const Descriptor &shape, const Descriptor *pad,
-                                  const Descriptor *order, SOURCE_LINE) {
+                                  const Descriptor *order, LOCATION) {
     Line extents = line_of(&shape, 0, 0), dimensions = line_of(order, 0, 0);
-    bool is_usual = is_intrinsic(source) && source.IsContiguous() && extents.count <= RANK_MAX &&
+    bool is_usual = is_intrinsic(source) && is_contiguous(source) && extents.count <= RANK_MAX &&
                     dimensions.count == extents.count && extents.element_bytes == 4 &&
                     dimensions.element_bytes == 4;
     size_t elements = 1;
@@ -99,7 +100,7 @@ extern "C" void manyhands_reshape(Descriptor &result, const Descriptor &source,
                    dimension >= 1 && dimension <= extents.count && !(seen & 1 << dimension);
         if (is_usual) seen |= 1 << dimension;
     }
-    if (!is_usual || elements > source.InlineElements()) {
+    if (!is_usual || elements > element_count(source)) {
         return FLANG(Reshape)(result, source, shape, pad, order, file, line);
     }
     allocate_result(result, source.raw().type, source.ElementBytes(), extents.count,
@@ -114,10 +115,10 @@ extern "C" void manyhands_reshape(Descriptor &result, const Descriptor &source,
 }
 
 extern "C" INLINED void manyhands_transfer(Descriptor &result, const Descriptor &source,
-                                           const Descriptor &mold, SOURCE_LINE) {
+                                           const Descriptor &mold, LOCATION) {
     size_t bytes = total_bytes(source), element_bytes = mold.ElementBytes();
     bool is_array = mold.rank() > 0;
-    if (!is_intrinsic(mold) || element_bytes == 0 || !source.IsContiguous() ||
+    if (!is_intrinsic(mold) || element_bytes == 0 || !is_contiguous(source) ||
         (is_array ? bytes % element_bytes != 0 : bytes < element_bytes)) {
         return FLANG(Transfer)(result, source, mold, file, line);
     }
