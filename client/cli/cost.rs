@@ -10,7 +10,7 @@ use self::timings::UnitTime;
 use crate::plural::counted;
 
 /// The sandbox's CPU time over a native build's: the mean in `docs/measurements.md`.
-const TYPICAL_SLOWDOWN: f64 = 1.81;
+const TYPICAL_SLOWDOWN: f64 = 1.65;
 
 /// The confidence that a quorum is compared with.
 const SUGGESTED: Confidence =

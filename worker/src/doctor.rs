@@ -24,12 +24,16 @@ use tokio::time::timeout;
 pub use self::finding::Finding;
 use crate::isolation::{AllowedPaths, IsolationLayer};
 use crate::probe;
+use crate::slots::tier::requirements::{availability, require_clang};
 use crate::slots::{Priority, Slot, SlotCommand, SlotProgram};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The name of the connection check.
 const COORDINATOR: &str = "coordinator";
+
+/// Starts the name of each isolation layer's check. Scripts match it in the JSON output.
+const LAYER_PREFIX: &str = "wall: ";
 
 /// Checks this machine, the worker's data folder, and the coordinator of each invite.
 pub async fn examine(
@@ -103,13 +107,22 @@ async fn check_slot(slots: SlotProgram, priority: Priority) -> Vec<Finding> {
     let isa = slot.isa().unwrap_or_default();
     let mut findings = vec![Finding::pass("slot", format!("starts and runs {isa} code"))];
     findings.extend(slot.isolation().iter().map(|layer| Finding {
-        // "wall" means isolation layer. Scripts match this prefix in the JSON output.
-        name: format!("wall: {}", layer.name),
+        name: format!("{LAYER_PREFIX}{}", layer.name),
         is_well: layer.is_active(),
         detail: layer.detail.clone(),
     }));
     findings.push(system::check_priority(slot.process_id(), priority));
     findings
+}
+
+/// Checks what the optimising tier needs. `findings` are those of [`examine`].
+pub(crate) fn check_tier(findings: &[Finding]) -> Finding {
+    const NAME: &str = "optimising tier";
+    let mut layers = findings.iter().filter(|it| it.name.starts_with(LAYER_PREFIX));
+    match availability(layers.all(Finding::has_passed)).and_then(|()| require_clang()) {
+        Ok(clang) => Finding::pass(NAME, format!("on, with {}", clang.display())),
+        Err(cause) => Finding::fail(NAME, format!("inactive, because {cause}")),
+    }
 }
 
 fn check_machine() -> Finding {

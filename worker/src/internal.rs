@@ -72,6 +72,12 @@ pub async fn examine_native(program: SlotProgram, has_opted_in: bool) -> Finding
     crate::doctor::native::check(program, has_opted_in).await
 }
 
+/// Checks what the optimising tier needs, given the findings of [`crate::doctor::examine`].
+#[must_use]
+pub fn examine_tier(findings: &[Finding]) -> Finding {
+    crate::doctor::check_tier(findings)
+}
+
 impl ConsentMethod {
     /// Interactively, after seeing the text.
     pub const PROMPT: Self = Self::Asked;

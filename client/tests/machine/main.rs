@@ -42,6 +42,7 @@ fn main() -> std::process::ExitCode {
         mail::notice_waits_for_the_mail_server_across_a_crash,
         tier::jobs::job_moves_to_the_tier_and_survives_crashes,
         tier::jobs::long_unit_switches_midway_and_only_wasmtime_fails_it,
+        tier::jobs::status_and_doctor_say_why_the_tier_is_unused,
         tier::jobs::units_stay_in_wasmtime_without_a_working_compiler,
         tier::slots::sealed_slot_gets_its_files_from_the_worker_and_serves_one_job,
         tier::slots::faulty_compiler_is_contained_and_leaves_no_code,

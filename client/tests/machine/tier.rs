@@ -24,8 +24,8 @@ fn fake_clang(folder: &Path, body: &str) -> PathBuf {
     let (source, program) = (folder.join("fake.c"), folder.join("bin").join(CLANG));
     let headers = ["errno", "fcntl", "stdio", "stdlib", "sys/socket", "unistd"];
     let headers = headers.map(|name| format!("#include <{name}.h>\n")).concat();
-    fs::write(&source, format!("{headers}int main(void) {{ {body} }}")).unwrap();
     fs::create_dir_all(folder.join("bin")).unwrap();
+    fs::write(&source, format!("{headers}int main(void) {{ {body} }}")).unwrap();
     assert!(Command::new("cc").arg(source).arg("-o").arg(&program).status().unwrap().success());
     program
 }

@@ -4,8 +4,14 @@
 //! runs that wasmtime must repeat, are paid from it. So the tier never makes a job much slower, at
 //! whatever moment the job ends. `sandbox/tier/TIER.md` describes the whole design.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod profile;
+mod run;
 
+use std::collections::BTreeSet;
+
+use self::profile::FUNCTIONS_MAX;
+pub use self::profile::{FunctionProfile, Profile, Timings};
+pub use self::run::{Disposition, Ending, TierRun};
 use crate::base::time::Span;
 
 const ALLOWANCE_DIVISOR: i64 = 12;
@@ -20,89 +26,10 @@ const MODULE_US_PER_KIB: u64 = 1_800;
 const HOT_US_PER_KIB: u64 = 14_000;
 const COST_MIN: Span = Span(500);
 
-/// A function is hot if it is active for its size's share of this, so that one of 20 kB needs
-/// 0.1 % of the time.
-const HOT_BYTES_SCALE: u128 = 20_000_000;
-
-/// Bounds the state that a slot can make the worker hold.
-const FUNCTIONS_MAX: usize = 20_000;
-
 /// A sealed process serves one job, so each unit may have to start one. That takes a fiftieth of
 /// this time, plus that of verifying the module's code.
 const RUN_TIME_MIN: Span = Span(250);
 const RUN_MS_PER_MIB: u64 = 10;
-
-/// The samples of a module in wasmtime, over some time.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Profile {
-    /// The functions that were on the stack, by their index.
-    pub functions: BTreeMap<u32, FunctionProfile>,
-    /// The CPU time in wasmtime's code.
-    pub wasmtime_us: u64,
-    /// The size of all of wasmtime's code for the module.
-    pub code_bytes: u64,
-    /// The speeds of both engines.
-    pub paces: Paces,
-}
-
-/// The samples of one function.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct FunctionProfile {
-    /// The CPU time during which it was on the stack.
-    pub active_us: u64,
-    /// The size of wasmtime's code for it.
-    pub code_bytes: u64,
-}
-
-/// Sums of the CPU microseconds per billion units of work, over pairs of adjacent periods.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Paces {
-    /// The periods in wasmtime.
-    pub wasmtime: u64,
-    /// The periods in optimised code.
-    pub optimised: u64,
-}
-
-impl Paces {
-    /// Adds further pairs.
-    pub const fn add(&mut self, other: Self) {
-        self.wasmtime = self.wasmtime.saturating_add(other.wasmtime);
-        self.optimised = self.optimised.saturating_add(other.optimised);
-    }
-
-    /// The work that optimised code does while wasmtime does 100. `None` before the first pair.
-    #[must_use]
-    pub fn speed_percent(self) -> Option<u32> {
-        let percent = (u128::from(self.wasmtime) * 100).checked_div(self.optimised.into())?;
-        Some(percent.try_into().unwrap_or(u32::MAX))
-    }
-}
-
-impl Profile {
-    /// Adds later samples.
-    pub fn add(&mut self, other: Self) {
-        for (index, FunctionProfile { active_us, code_bytes }) in other.functions {
-            if self.functions.len() < FUNCTIONS_MAX || self.functions.contains_key(&index) {
-                let own = self.functions.entry(index).or_default();
-                own.active_us = own.active_us.saturating_add(active_us);
-                own.code_bytes = code_bytes;
-            }
-        }
-        self.wasmtime_us = self.wasmtime_us.saturating_add(other.wasmtime_us);
-        self.code_bytes = other.code_bytes;
-        self.paces.add(other.paces);
-    }
-
-    /// The functions that are worth compiling, with the sizes of their code.
-    pub fn hot(&self) -> impl Iterator<Item = (u32, u64)> {
-        let is_hot = |it: &FunctionProfile| {
-            u128::from(it.active_us) * HOT_BYTES_SCALE
-                >= u128::from(self.wasmtime_us) * u128::from(it.code_bytes)
-        };
-        let hot = self.functions.iter().filter(move |(_, function)| is_hot(function));
-        hot.map(|(index, function)| (*index, function.code_bytes))
-    }
-}
 
 /// What to compile.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -120,7 +47,9 @@ pub struct TierPlanner {
     profile: Profile,
     /// The functions of the optimised code, if there is any.
     compiled: Option<BTreeSet<u32>>,
-    /// The size of those among them that were sampled by this process.
+    /// Identifies that code.
+    generation: u64,
+    /// The size of the compiled functions that were sampled by this process.
     compiled_bytes: u64,
     /// In twelfths of a millisecond.
     allowance: i64,
@@ -133,19 +62,14 @@ pub struct TierPlanner {
 impl TierPlanner {
     /// Starts with the functions of the code that an earlier process has left, if any.
     #[must_use]
-    pub fn new(compiled: Option<BTreeSet<u32>>) -> Self {
-        Self { compiled, ..Self::default() }
+    pub fn new(compiled: Option<BTreeSet<u32>>, generation: u64) -> Self {
+        Self { compiled, generation, ..Self::default() }
     }
 
     /// Records CPU time that the module's units have used.
-    pub fn on_used(&mut self, cpu: Span) {
+    fn on_used(&mut self, cpu: Span) {
         self.used = Span(self.used.0.saturating_add(cpu.0));
         self.allowance = self.allowance.saturating_add_unsigned(cpu.0);
-    }
-
-    /// Records that a unit's run has ended.
-    pub const fn on_run_ended(&mut self) {
-        self.ended_runs += 1;
     }
 
     /// Records samples.
@@ -161,19 +85,14 @@ impl TierPlanner {
 
     /// Records that a sealed process has failed, and `lost` this much time. Runs then stay in
     /// wasmtime for a while, or they might fail in the same way without end.
-    pub fn on_crashed(&mut self, lost: Span) {
+    fn on_crashed(&mut self, lost: Span) {
         self.allowance = self.allowance.min(0);
         self.on_spent(lost.max(COST_MIN));
     }
 
-    /// Whether the module has optimised code.
-    #[must_use]
-    pub const fn has_code(&self) -> bool {
-        self.compiled.is_some()
-    }
-
     /// Records that there is new optimised code for these functions.
-    pub fn on_compiled(&mut self, functions: BTreeSet<u32>) {
+    pub fn on_compiled(&mut self, functions: BTreeSet<u32>, generation: u64) {
+        self.generation = generation;
         let profile = std::mem::take(&mut self.profile);
         self.compiled_bytes = self.compiled_bytes.saturating_add(self.new_bytes(&profile));
         (self.compiled, self.profile.code_bytes) = (Some(functions), profile.code_bytes);
@@ -185,15 +104,15 @@ impl TierPlanner {
     }
 
     /// Records that the optimised code is gone, or cannot be loaded.
-    pub fn on_code_lost(&mut self) {
+    fn on_code_lost(&mut self) {
         (self.compiled, self.compiled_bytes) = (None, 0);
         self.on_compilation_failed();
     }
 
-    /// The functions of the code that new runs should use, if they should use any.
-    #[must_use]
-    pub fn usable_code(&self) -> Option<&BTreeSet<u32>> {
-        self.compiled.as_ref().filter(|_| self.allowance >= 0 && self.has_long_runs())
+    /// The generation of the code that new runs should use, if they should use any.
+    fn usable_code(&self) -> Option<u64> {
+        let is_usable = self.compiled.is_some() && self.allowance >= 0 && self.has_long_runs();
+        is_usable.then_some(self.generation)
     }
 
     /// Whether the units are long enough for the tier, as far as is known.
@@ -204,10 +123,10 @@ impl TierPlanner {
         mean_ms.is_none_or(|ms| ms >= RUN_TIME_MIN.0.saturating_add(verifying_ms))
     }
 
-    /// The measured speed of the current code: see [`Paces::speed_percent`].
+    /// The measured speed of the current code: see [`Timings::speed_percent`].
     #[must_use]
     pub fn speed_percent(&self) -> Option<u32> {
-        self.profile.paces.speed_percent()
+        self.profile.timings.speed_percent()
     }
 
     /// The compilation that is due now, if any.

@@ -24,7 +24,7 @@ pub(crate) use self::translator::Table;
 use self::translator::Translator;
 use crate::context::Context;
 use crate::error::{INSTRUCTION, Result, Unsupported};
-use crate::ir::{Builder, Odds, Type, Value, Variable};
+use crate::ir::{Builder, Likelihood, Type, Value, Variable};
 use crate::module::{Exit, Global, Module};
 
 /// Returns the function's definition, and all that it calls.
@@ -104,8 +104,9 @@ impl Translator<'_> {
             O::Select | O::TypedSelect { .. } => {
                 let (condition, _) = self.pop_condition();
                 let [a, b] = self.pop_array();
-                let odds = if is_nan_test(before) { Odds::Mostly } else { Odds::Unknown };
-                let selected = self.code.select(&condition, [&a, &b], odds);
+                let likelihood =
+                    if is_nan_test(before) { Likelihood::Likely } else { Likelihood::Unknown };
+                let selected = self.code.select(&condition, [&a, &b], likelihood);
                 self.push(selected);
             }
             O::LocalGet { local_index } => {

@@ -3,5 +3,5 @@
 mod builder;
 mod value;
 
-pub(crate) use self::builder::{Builder, Label, METADATA, Odds, Region, Variable};
+pub(crate) use self::builder::{Builder, Label, Likelihood, METADATA, Region, Variable};
 pub(crate) use self::value::{Type, Value, list};

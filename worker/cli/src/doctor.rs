@@ -10,7 +10,7 @@ use manyhands_console::terminal::{Style, plain};
 use manyhands_proto::invite::Invite;
 use manyhands_worker::config::RawProject;
 use manyhands_worker::doctor::{self, Finding};
-use manyhands_worker::internal::examine_native;
+use manyhands_worker::internal::{examine_native, examine_tier};
 use serde::Serialize;
 
 use super::settings;
@@ -60,9 +60,12 @@ impl Doctor {
         let mut findings = doctor::examine(slots.clone(), priority, &data_dir, &invites).await;
         let in_folder =
             settings::read_folder_settings(&data_dir).ok().filter(|_| self.config.is_none());
+        let raw = in_folder.unwrap_or(raw);
+        if raw.optimising_tier == Some(true) {
+            findings.push(examine_tier(&findings));
+        }
         let allows_native = |project: &RawProject| project.native.is_some();
-        let has_opted_in =
-            self.native || in_folder.unwrap_or(raw).project.iter().any(allows_native);
+        let has_opted_in = self.native || raw.project.iter().any(allows_native);
         if has_opted_in || cfg!(target_os = "linux") {
             findings.push(examine_native(slots, has_opted_in).await);
         }

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use manyhands_core::base::id::ReplicaId;
 use manyhands_core::base::time::Span;
 use manyhands_core::internal::RunDuration;
+use manyhands_core::internal::tier::Disposition;
 use manyhands_core::schedule::share;
 use manyhands_core::worker::protocol::{Failure, FailureKind, RunEvent};
 use manyhands_sandbox::{Outcome, RunReport};
@@ -17,7 +18,6 @@ use super::project::Project;
 use super::resources::Native;
 use super::run_spec::Spec;
 use super::state::Agent;
-use super::tier::Sequel;
 use super::{failure, run_spec};
 use crate::slots::SlotEvent;
 
@@ -161,14 +161,16 @@ fn final_event(
     machine: &mut Machine,
 ) -> RunEvent<Native> {
     let event = match (machine.tier.on_ended(slot, &mut run), &run.outcome) {
-        (Sequel::Resume, _) => return RunEvent::Stopped,
-        (Sequel::Repeat, _) => RunEvent::Failed(Failure::new(FailureKind::Optimised, &"")),
-        (Sequel::Accept, Outcome::HostError(error)) => RunEvent::Failed(failure::from_run(error)),
-        (Sequel::Accept, Outcome::Drained(checkpointed)) => {
+        (Disposition::Resume, _) => return RunEvent::Stopped,
+        (Disposition::Repeat, _) => RunEvent::Failed(Failure::new(FailureKind::Optimised, &"")),
+        (Disposition::Accept, Outcome::HostError(error)) => {
+            RunEvent::Failed(failure::from_run(error))
+        }
+        (Disposition::Accept, Outcome::Drained(checkpointed)) => {
             project.on_run(replica, RunEvent::Checkpointed(checkpointed.path.clone()));
             return RunEvent::Stopped;
         }
-        (Sequel::Accept, Outcome::Success(_) | Outcome::AppError(_) | Outcome::Halted(_)) => {
+        (Disposition::Accept, Outcome::Success(_) | Outcome::AppError(_) | Outcome::Halted(_)) => {
             return RunEvent::Finished(Box::new(run));
         }
     };

@@ -1,6 +1,6 @@
 //! Drives the optimising tier: picks each run's engine, and compiles modules when they are due.
 //!
-//! `TierPlanner` in the core makes the decisions for each module.
+//! The core makes the decisions: `TierPlanner` for each module, and `TierRun` for each run.
 
 mod compilation;
 mod summary;
@@ -9,27 +9,21 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use manyhands_core::base::time::Span;
-use manyhands_core::internal::tier::{Profile, TierPlanner};
+use manyhands_core::internal::tier::{Disposition, Ending, Profile, TierPlanner, TierRun};
 use manyhands_core::worker::protocol::Run as Lease;
-use manyhands_sandbox::internal::tier::is_supported;
-use manyhands_sandbox::{HostError, HostErrorKind, Outcome, RunReport};
+use manyhands_sandbox::{HostErrorKind, Outcome, RunReport};
 use tokio::time::Instant;
 
-use self::compilation::{Compilation, Compiled, find_clang};
+use self::compilation::{Compilation, Compiled};
 use super::resources::Native;
 use super::throttle::DutyCycle;
 use crate::config::Config;
 use crate::slots::tier::code_file;
+use crate::slots::tier::requirements::{availability, find_clang};
 use crate::slots::{RunSpec, SlotCommand, TierMode};
 
 /// The modules whose samples are kept, which is about what the cache of compiled code holds.
 const MODULES_MAX: usize = 32;
-
-/// A run that has used this much CPU time moves to new code. Younger ones may be about to end.
-const SWITCH_AFTER: Span = Span::seconds(10);
-
-/// About what a crash loses: the time since the last checkpoint.
-const CRASH_COST_MAX: Span = Span::seconds(30);
 
 #[derive(Debug)]
 struct Module {
@@ -37,35 +31,17 @@ struct Module {
     path: PathBuf,
     /// The name of the latest job that has used it.
     job: String,
-    /// Identifies its current code.
-    generation: u64,
     started_at: Instant,
     /// Why the last compilation failed.
     error: Option<String>,
 }
 
-/// A slot's run of a step program.
+/// A slot's run in the sandbox.
 #[derive(Clone, Copy, Debug)]
 struct Run {
     module: [u8; 32],
-    /// Whether its lease allows the tier.
-    is_allowed: bool,
-    /// The generation of its optimised code, if it runs in a sealed process.
-    generation: Option<u64>,
-    has_started: bool,
-    is_switching: bool,
-    cpu: Span,
-}
-
-/// What to do with a run that has ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Sequel {
-    /// Use its outcome.
-    Accept,
-    /// Resume it from its last checkpoint.
-    Resume,
-    /// Repeat the unit from its start, in wasmtime.
-    Repeat,
+    has_checkpoints: bool,
+    state: TierRun,
 }
 
 #[derive(Debug)]
@@ -86,13 +62,8 @@ impl Tier {
         command: &SlotCommand,
         missing_isolation: &[String],
     ) -> Self {
-        let availability = match (is_supported(), missing_isolation.is_empty()) {
-            (false, _) => Err("it needs Linux, and an x86-64 processor with AVX2"),
-            (true, false) => Err("it needs Landlock and seccomp, and this system lacks one"),
-            (true, true) => Ok(()),
-        };
         Self {
-            setting: config.optimising_tier.then_some(availability),
+            setting: config.optimising_tier.then(|| availability(missing_isolation.is_empty())),
             modules: BTreeMap::new(),
             runs: vec![None; config.slots.get() as usize],
             compilation: Compilation::new(command.clone(), config.slot_memory_bytes),
@@ -105,21 +76,19 @@ impl Tier {
     pub(super) fn start(&mut self, slot: usize, spec: Option<&mut RunSpec>, run: &Lease<Native>) {
         self.runs[slot] = None;
         let is_on = self.setting == Some(Ok(()));
-        let Some(spec) = spec.filter(|it| is_on && it.checkpoint_folder.is_some()) else { return };
-        let (module, is_allowed) = (self.module(spec), run.grant.lease.allows_tier);
+        let Some(spec) = spec.filter(|_| is_on) else { return };
+        let has_checkpoints = spec.checkpoint_folder.is_some();
+        let (module, is_allowed) =
+            (self.module(spec), has_checkpoints && run.grant.lease.allows_tier);
         module.job.clone_from(&run.job.manifest.draft().name);
         module.started_at = Instant::now();
-        let generation =
-            module.planner.usable_code().filter(|_| is_allowed).map(|_| module.generation);
-        spec.tier = match generation {
+        let state = TierRun::new(&module.planner, is_allowed);
+        spec.tier = match state.generation {
             Some(generation) => TierMode::Optimised { manifest: run.job.digest.0, generation },
             None if is_allowed && module.planner.has_long_runs() => TierMode::Sampled,
             None => TierMode::Off,
         };
-        let (module, has_started, is_switching) = (spec.module_digest, false, false);
-        let cpu = Span::ZERO;
-        self.runs[slot] =
-            Some(Run { module, is_allowed, generation, has_started, is_switching, cpu });
+        self.runs[slot] = Some(Run { module: spec.module_digest, has_checkpoints, state });
     }
 
     fn module(&mut self, spec: &RunSpec) -> &mut Module {
@@ -134,10 +103,12 @@ impl Tier {
             let cached = code_file::read(&code_file::path(&self.cache, &spec.module_digest));
             self.generations += 1;
             Module {
-                planner: TierPlanner::new(cached.ok().map(|(functions, _)| functions)),
+                planner: TierPlanner::new(
+                    cached.ok().map(|(functions, _)| functions),
+                    self.generations,
+                ),
                 path: PathBuf::new(),
                 job: String::new(),
-                generation: self.generations,
                 started_at: Instant::now(),
                 error: None,
             }
@@ -153,7 +124,7 @@ impl Tier {
     }
 
     pub(super) fn on_started(&mut self, slot: usize) {
-        self.runs[slot].iter_mut().for_each(|run| run.has_started = true);
+        self.runs[slot].iter_mut().for_each(|run| run.state.has_started = true);
     }
 
     pub(super) fn on_profile(&mut self, slot: usize, profile: Profile) {
@@ -172,41 +143,21 @@ impl Tier {
     /// Records a run's CPU time so far. Returns whether the run should stop at a checkpoint, to
     /// continue with newer code.
     pub(super) fn on_progress(&mut self, slot: usize, cpu: Span) -> bool {
-        let Some((run, module)) = self.run(slot) else { return false };
-        module.planner.on_used(Span(cpu.0.saturating_sub(run.cpu.0)));
-        run.cpu = run.cpu.max(cpu);
-        let is_outdated =
-            module.planner.usable_code().is_some() && run.generation != Some(module.generation);
-        is_outdated
-            && run.is_allowed
-            && run.cpu >= SWITCH_AFTER
-            && !std::mem::replace(&mut run.is_switching, true)
+        self.run(slot).is_some_and(|(run, module)| run.state.on_progress(&mut module.planner, cpu))
     }
 
     /// Marks a report to which the tier may have contributed, and decides whether it may be used.
-    pub(super) fn on_ended(&mut self, slot: usize, report: &mut RunReport) -> Sequel {
+    pub(super) fn on_ended(&mut self, slot: usize, report: &mut RunReport) -> Disposition {
         self.on_progress(slot, Span(report.usage.cpu_ms));
-        let Some((run, module)) = self.run(slot) else { return Sequel::Accept };
-        let (planner, is_sealed) = (&mut module.planner, run.generation.is_some());
-        planner.on_run_ended();
-        // A checkpoint does not record which engine wrote it.
-        let is_resumed = report.usage.is_resumed && run.is_allowed;
-        report.usage.is_optimised = is_sealed || is_resumed;
-        match &report.outcome {
-            Outcome::AppError(_) if is_sealed || is_resumed && planner.has_code() => {}
-            Outcome::HostError(HostError { kind: HostErrorKind::Engine, .. }) if is_sealed => {}
-            Outcome::HostError(error) if is_sealed => {
-                if !run.has_started && error.kind == HostErrorKind::Slot {
-                    module.error = Some(error.message.clone());
-                    planner.on_code_lost();
-                }
-                planner.on_crashed(run.cpu.min(CRASH_COST_MAX));
-                return Sequel::Resume;
-            }
-            _ => return Sequel::Accept,
+        let Some((run, module)) = self.run(slot) else { return Disposition::Accept };
+        let (ending, is_resumed) = (ending(&report.outcome), report.usage.is_resumed);
+        report.usage.is_optimised |= run.state.may_inherit_tier(is_resumed);
+        if let Outcome::HostError(error) = &report.outcome
+            && run.state.has_lost_code(ending)
+        {
+            module.error = Some(error.message.clone());
         }
-        planner.on_spent(run.cpu);
-        Sequel::Repeat
+        run.state.on_ended(&mut module.planner, ending, is_resumed)
     }
 
     /// Waits until a compilation ends, and records its result. Cancel safe.
@@ -221,8 +172,7 @@ impl Tier {
         }
         tracing::info!(job = module.job, cpu_ms = cpu.0, "optimised the program");
         self.generations += 1;
-        module.generation = self.generations;
-        module.planner.on_compiled(functions);
+        module.planner.on_compiled(functions, self.generations);
     }
 
     /// The memory that the compilation in progress may need.
@@ -232,5 +182,15 @@ impl Tier {
 
     pub(super) fn throttle(&self, duty_cycle: DutyCycle) {
         self.compilation.throttle(duty_cycle);
+    }
+}
+
+fn ending(outcome: &Outcome) -> Ending {
+    match outcome {
+        Outcome::Success(_) | Outcome::Drained(_) | Outcome::Halted(_) => Ending::Normal,
+        Outcome::AppError(_) => Ending::ProgramError,
+        Outcome::HostError(error) if error.kind == HostErrorKind::Engine => Ending::EngineError,
+        Outcome::HostError(error) if error.kind == HostErrorKind::Slot => Ending::ProcessError,
+        Outcome::HostError(_) => Ending::HostError,
     }
 }

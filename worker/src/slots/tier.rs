@@ -1,11 +1,12 @@
-//! The processes of the optimising tier: the *optimiser*, which compiles a module's hot functions,
-//! and the *sealed* slot, which runs them. `sandbox/tier/TIER.md` describes the design.
+//! Isolates the processes of the optimising tier, and passes files to its *sealed* slots.
+//! `sandbox/tier/TIER.md` describes the design.
 
 #[cfg(target_os = "linux")]
 mod broker;
 pub(crate) mod code_file;
 #[cfg(target_os = "linux")]
 mod isolated;
+pub(crate) mod requirements;
 #[cfg(not(target_os = "linux"))]
 mod unavailable;
 

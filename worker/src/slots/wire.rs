@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use bytes::Bytes;
-use manyhands_core::internal::tier::{FunctionProfile, Paces, Profile};
+use manyhands_core::internal::tier::{FunctionProfile, Profile, Timings};
 use manyhands_core::job::private::InputKey;
 use manyhands_prepare::backtrace::{FRAMES_MAX, Frame};
 use manyhands_proto::internal::{SlotReply, SlotReplyFrame, WireGuestEnvironment};
@@ -162,35 +162,29 @@ pub(super) fn from_event(event: RunEvent) -> SlotReplyFrame {
 }
 
 pub(super) fn from_profile(profile: &Profile) -> SlotReplyFrame {
-    let functions = profile.functions.iter();
-    let numbers = functions.flat_map(|(index, it)| [(*index).into(), it.active_us, it.code_bytes]);
+    let function = |(&index, &FunctionProfile { active_us, code_bytes })| v1::FunctionProfile {
+        index,
+        active_us,
+        code_bytes,
+    };
     reply_frame(SlotReply::Profile(v1::Profile {
-        functions: numbers.flat_map(u64::to_le_bytes).collect(),
+        functions: profile.functions.iter().map(function).collect(),
         wasmtime_us: profile.wasmtime_us,
         code_bytes: profile.code_bytes,
-        wasmtime_pace: profile.paces.wasmtime,
-        optimised_pace: profile.paces.optimised,
+        wasmtime_timing: profile.timings.wasmtime,
+        optimised_timing: profile.timings.optimised,
     }))
 }
 
 pub(super) fn to_profile(message: &v1::Profile) -> Profile {
-    let function = |numbers: &[[u8; 8]; 3]| {
-        let [index, active_us, code_bytes] = numbers.map(u64::from_le_bytes);
-        Some((index.try_into().ok()?, FunctionProfile { active_us, code_bytes }))
+    let function = |&v1::FunctionProfile { index, active_us, code_bytes }| {
+        (index, FunctionProfile { active_us, code_bytes })
     };
     Profile {
-        functions: message
-            .functions
-            .as_chunks()
-            .0
-            .as_chunks()
-            .0
-            .iter()
-            .filter_map(function)
-            .collect(),
+        functions: message.functions.iter().map(function).collect(),
         wasmtime_us: message.wasmtime_us,
         code_bytes: message.code_bytes,
-        paces: Paces { wasmtime: message.wasmtime_pace, optimised: message.optimised_pace },
+        timings: Timings { wasmtime: message.wasmtime_timing, optimised: message.optimised_timing },
     }
 }
 
@@ -253,6 +247,7 @@ pub(super) fn from_report(report: RunReport) -> SlotReplyFrame {
         ignored_seed: report.usage.ignored_seed,
         had_enough_memory: report.usage.had_enough_memory,
         is_resumed: report.usage.is_resumed,
+        is_optimised: report.usage.is_optimised,
         file_bytes_peak: report.usage.file_bytes_peak,
         state_hash: state_hash.unwrap_or_default(),
         log: report.log.into_bytes().into(),
@@ -319,7 +314,7 @@ pub(super) fn to_report(ended: v1::Ended) -> Result<RunReport, WireError> {
         ignored_seed: ended.ignored_seed,
         had_enough_memory: ended.had_enough_memory,
         is_resumed: ended.is_resumed,
-        is_optimised: false,
+        is_optimised: ended.is_optimised,
     };
     let log = String::from_utf8_lossy(&ended.log).into_owned();
     Ok(RunReport {

@@ -1,9 +1,11 @@
-//! Jobs on workers with the tier. Each computes for about a minute before it is compiled.
+//! Jobs on workers with the tier. A job computes for about a minute before it is compiled.
 
 use std::fs;
+use std::process::Command;
 
 use manyhands_test_support::process::children;
 use manyhands_test_support::trial::needs_full_run;
+use manyhands_toolchain::internal::compiler_folder;
 use nix::sys::signal::{Signal, kill};
 use serde_json::Value;
 
@@ -109,7 +111,7 @@ pub(crate) fn units_stay_in_wasmtime_without_a_working_compiler() -> Result<(), 
     );
     grid.add_worker("ada", "ada", TIER);
     assert!(status_text(&grid, "ada").contains("inactive, because its compiler is missing"));
-    fake_clang(&grid.path(""), "puts(\"nonsense\");");
+    fake_clang(&compiler_folder(&grid.path("cache/manyhands/cc")), "puts(\"nonsense\");");
     let job = submit_tests(&grid, 1_000, 1);
     grid.wait_until(|grid| program(grid, "ada")["error"].is_string());
     let status = status_text(&grid, "ada");
@@ -121,5 +123,29 @@ pub(crate) fn units_stay_in_wasmtime_without_a_working_compiler() -> Result<(), 
     let done_before = done(&grid);
     grid.wait_until(|grid| done(grid) > done_before);
     assert_eq!(grid.host("ada")["errors"], 0);
+    Ok(())
+}
+
+pub(crate) fn status_and_doctor_say_why_the_tier_is_unused() -> Result<(), String> {
+    let clang = clang()?;
+    let mut grid = Grid::start();
+    grid.add_worker("fast", "ada", TIER);
+    let endless = r#"(module (memory (export "memory") 1) (func (export "_start") (loop br 0)))"#;
+    fs::write(grid.path("endless.wasm"), wat::parse_str(endless).unwrap()).unwrap();
+    grid.submit_text("name = 'endless'\nmodule = 'endless.wasm'\ncheckpoint = false");
+    wait_for_state(&grid, "fast", "no-checkpoints");
+    assert!(status_text(&grid, "fast").contains("endless: in wasmtime, because its job has no"));
+
+    let settings = grid.path("tier.toml");
+    fs::write(&settings, TIER).unwrap();
+    for (path, expected) in [(clang.parent().unwrap(), "on, with"), (&grid.path("bin"), "missing")]
+    {
+        let mut doctor = Command::new(env!("CARGO_BIN_EXE_manyhands"));
+        doctor.args(["worker", "doctor", "--data", &grid.text("empty"), "--config"]).arg(&settings);
+        let output = doctor.env("PATH", path).env("XDG_CACHE_HOME", grid.path("cache")).output();
+        let text = String::from_utf8(output.unwrap().stdout).unwrap();
+        let line = text.lines().find(|line| line.contains("optimising tier"));
+        assert!(line.is_some_and(|line| line.contains(expected)), "{text}");
+    }
     Ok(())
 }

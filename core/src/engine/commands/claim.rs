@@ -62,32 +62,28 @@ pub(crate) fn decide(loaded: Loaded, claim: &Claim, cx: &mut Context<'_>) -> Dec
     let mut taken = Vec::new();
     for (index, result_hash) in claim.units.iter().copied().collect::<BTreeMap<u32, Digest>>() {
         let unit = claim.job.unit(index);
-        if let Some(grant) = existing_grant(&rows, unit, claim.host, &result_hash) {
-            add_grants(&mut leased, claim.job, &rows, [grant]);
-            continue;
+        if is_claimable(&rows, unit, rows.host(claim.host)) {
+            let job = rows.job_mut(claim.job);
+            job.counts.waiting -= 1;
+            job.counts.open += 1;
+            *job.started_ahead_mut() += 1;
+            rows.create_unit(WorkUnit::new(unit));
+            let replica = lease(&mut rows, unit, lessee, cx).replica;
+            if let Some(replica) = rows.replica_mut(replica) {
+                replica.set_commitment(Some(Box::new(result_hash)));
+            }
         }
-        if !is_claimable(&rows, unit, rows.host(claim.host)) {
-            taken.push(unit);
-            continue;
+        match committed_grant(&rows, unit, claim.host, &result_hash) {
+            Some(grant) => add_grants(&mut leased, claim.job, &rows, [grant]),
+            None => taken.push(unit),
         }
-        let job = rows.job_mut(claim.job);
-        job.counts.waiting -= 1;
-        job.counts.open += 1;
-        *job.started_ahead_mut() += 1;
-        rows.create_unit(WorkUnit::new(unit));
-        // The host has computed the unit already, in wasmtime.
-        let grant = LeaseGrant { allows_tier: false, ..lease(&mut rows, unit, lessee, cx) };
-        if let Some(replica) = rows.replica_mut(grant.replica) {
-            replica.set_commitment(Some(Box::new(result_hash)));
-        }
-        add_grants(&mut leased, claim.job, &rows, [grant]);
     }
     let reply = Reply::Claimed(Claimed { leased, taken });
     Decision { reply, writes: rows.into_writes() }
 }
 
-/// Finds the host's lease for the same commitment. A host repeats its claim if the reply was lost.
-fn existing_grant(
+/// Finds the host's lease for this commitment. A host repeats its claim if the reply was lost.
+fn committed_grant(
     rows: &Rows,
     id: UnitId,
     host: HostId,

@@ -28,8 +28,9 @@ impl Choice {
     }
 }
 
+/// The state of one choice.
 #[derive(Clone, Copy, Debug)]
-struct Schedule {
+struct Contest {
     is_chosen: bool,
     interval: u32,
     /// The periods until the next trial.
@@ -47,25 +48,25 @@ pub(crate) struct Comparison {
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Race {
     /// `None` for a choice that the program does not have.
-    schedules: [Option<Schedule>; 2],
+    contests: [Option<Contest>; 2],
     /// The choice that the current period reverses, and the pace of the period before.
     trial: Option<(Choice, f64)>,
 }
 
 impl Race {
     pub(crate) fn add(&mut self, choice: Choice) {
-        let schedule = Schedule { is_chosen: choice.is_default(), interval: 8, wait: 4 };
-        self.schedules[choice as usize] = Some(schedule);
+        let contest = Contest { is_chosen: choice.is_default(), interval: 8, wait: 4 };
+        self.contests[choice as usize] = Some(contest);
     }
 
     pub(crate) fn has_choices(&self) -> bool {
-        self.schedules.iter().any(Option::is_some)
+        self.contests.iter().any(Option::is_some)
     }
 
     /// Whether the current period has this form.
     pub(crate) fn uses(&self, choice: Choice) -> bool {
         let is_reversed = self.trial.is_some_and(|(tried, _)| tried == choice);
-        self.schedules[choice as usize].is_some_and(|it| it.is_chosen != is_reversed)
+        self.contests[choice as usize].is_some_and(|it| it.is_chosen != is_reversed)
     }
 
     /// Postpones the current trial, because its period will not be completed.
@@ -76,18 +77,18 @@ impl Race {
     /// Ends a period. Returns the result if it was a trial.
     pub(crate) fn record(&mut self, pace: f64) -> Option<Comparison> {
         let Some((choice, before)) = self.trial.take() else {
-            self.schedules.iter_mut().flatten().for_each(|it| it.wait = it.wait.saturating_sub(1));
-            let is_due = |it: &Choice| self.schedules[*it as usize].is_some_and(|it| it.wait == 0);
+            self.contests.iter_mut().flatten().for_each(|it| it.wait = it.wait.saturating_sub(1));
+            let is_due = |it: &Choice| self.contests[*it as usize].is_some_and(|it| it.wait == 0);
             self.trial = Choice::ALL.into_iter().find(is_due).map(|choice| (choice, pace));
             return None;
         };
-        let schedule = self.schedules[choice as usize].as_mut()?;
-        let (with, without) = if schedule.is_chosen { (before, pace) } else { (pace, before) };
-        let margin = if schedule.is_chosen == choice.is_default() { MARGIN } else { 1.0 };
+        let contest = self.contests[choice as usize].as_mut()?;
+        let (with, without) = if contest.is_chosen { (before, pace) } else { (pace, before) };
+        let margin = if contest.is_chosen == choice.is_default() { MARGIN } else { 1.0 };
         let wins = pace < before * margin;
-        schedule.is_chosen ^= wins;
-        schedule.interval = if wins { 1 } else { INTERVAL_MAX.min(2 * schedule.interval) };
-        schedule.wait = schedule.interval;
+        contest.is_chosen ^= wins;
+        contest.interval = if wins { 1 } else { INTERVAL_MAX.min(2 * contest.interval) };
+        contest.wait = contest.interval;
         Some(Comparison { choice, with, without })
     }
 }

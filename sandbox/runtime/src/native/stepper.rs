@@ -105,7 +105,7 @@ impl<'a> Stepper<'a> {
             && comparison.choice == Choice::Optimised
             && let Some(sampler) = &self.program.sampler
         {
-            sampler.record_paces(comparison.without, comparison.with);
+            sampler.record_timings(comparison.without, comparison.with);
         }
     }
 }

@@ -4,7 +4,7 @@ use super::exceptions::is_exception_pending;
 use super::signature::{Signature, symbol};
 use super::translator::{Table, Translator};
 use crate::error::Result;
-use crate::ir::{Odds, Type, Value, Variable};
+use crate::ir::{Likelihood, Type, Value, Variable};
 use crate::module::Exit;
 
 impl Translator<'_> {
@@ -22,7 +22,7 @@ impl Translator<'_> {
         if self.module.throwers.throws(&callee.operator()) {
             let (is_pending, handler) =
                 (is_exception_pending(&mut self.code, self.module), self.handler());
-            self.code.jump_if(&is_pending, handler, Odds::Rarely);
+            self.code.jump_if(&is_pending, handler, Likelihood::Unlikely);
         }
         Ok(())
     }
@@ -36,7 +36,7 @@ impl Translator<'_> {
             signature.results.iter().map(|it| code.variable(*it)).collect();
 
         let is_outside = code.compare("uge", index, &Type::I32.constant(self.table.length));
-        code.jump_if(&is_outside, missed, Odds::Rarely);
+        code.jump_if(&is_outside, missed, Likelihood::Unlikely);
         let position = code.resize(index, Type::I64);
         let [actual, function] = [(0, Type::I32), (1, Type::Pointer)].map(|(field, ty)| {
             let (entry, table) = (Table::ENTRY, Table::SYMBOL);
@@ -46,7 +46,7 @@ impl Translator<'_> {
             code.compute(ty, format_args!("load {ty}, {address}"))
         });
         let differs = code.compare("ne", &actual, &Type::I32.constant(ty));
-        code.jump_if(&differs, missed, Odds::Rarely);
+        code.jump_if(&differs, missed, Likelihood::Unlikely);
 
         let stub = symbol(Exit::CallIndirect { type_index: ty, table_index: 0 });
         for (callee, arguments, next) in

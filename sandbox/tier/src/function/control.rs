@@ -35,10 +35,10 @@ impl Translator<'_> {
                 self.frame().header = Some(header);
             }
             Operator::If { blockty } => {
-                let (condition, odds) = self.pop_condition();
+                let (condition, likelihood) = self.pop_condition();
                 let params = self.open_block(*blockty)?;
                 let (then, otherwise) = (self.code.label(), self.code.label());
-                self.code.write(format_args!("br {condition}, {then}, {otherwise}{odds}"));
+                self.code.write(format_args!("br {condition}, {then}, {otherwise}{likelihood}"));
                 self.code.start(then);
                 self.frame().otherwise = Some((otherwise, params));
             }
@@ -56,9 +56,9 @@ impl Translator<'_> {
             Operator::Br { relative_depth } => self.branch(*relative_depth as usize),
             Operator::Return => self.branch(self.frames.len() - 1),
             Operator::BrIf { relative_depth } => {
-                let (condition, odds) = self.pop_condition();
+                let (condition, likelihood) = self.pop_condition();
                 let target = self.pass_operands(*relative_depth as usize);
-                self.code.jump_if(&condition, target, odds);
+                self.code.jump_if(&condition, target, likelihood);
             }
             Operator::BrTable { targets } => self.switch(targets)?,
             Operator::Unreachable => {

@@ -8,7 +8,7 @@ use wasmparser::Catch;
 
 use super::translator::Translator;
 use crate::error::Result;
-use crate::ir::{Builder, Label, Odds, Type, Value};
+use crate::ir::{Builder, Label, Likelihood, Type, Value};
 use crate::module::Module;
 
 pub(crate) fn is_exception_pending(code: &mut Builder, module: &Module<'_>) -> Value {
@@ -88,7 +88,7 @@ impl Translator<'_> {
         let (next, height) = (self.code.label(), self.stack.len());
         if let Some(tag) = tag {
             let differs = self.code.compare("ne", &words[0], &tag_word(tag));
-            self.code.jump_if(&differs, next, Odds::Unknown);
+            self.code.jump_if(&differs, next, Likelihood::Unknown);
             for (ty, word) in Type::all_of(self.module.payload(tag))?.into_iter().zip(&words[1..]) {
                 let bits = self.code.resize(word, Type::int(ty.bits()));
                 self.stack.push(self.code.cast("bitcast", &bits, ty));

@@ -3,7 +3,7 @@
 use super::mnemonic::Mnemonic;
 use super::translator::Translator;
 use crate::error::{INSTRUCTION, Result};
-use crate::ir::{Odds, Type, Value};
+use crate::ir::{Likelihood, Type, Value};
 
 impl Translator<'_> {
     pub(super) fn scalar(&mut self, mnemonic: &Mnemonic) -> Result<Value> {
@@ -46,7 +46,8 @@ impl Translator<'_> {
             // Dividing the smallest number by -1 overflows. The remainder is 0, as for 1.
             let negates = self.code.compare("eq", &divisor, &ty.constant(-1));
             if mnemonic.operation == "rem" {
-                divisor = self.code.select(&negates, [&ty.constant(1), &divisor], Odds::Unknown);
+                divisor =
+                    self.code.select(&negates, [&ty.constant(1), &divisor], Likelihood::Unknown);
             } else {
                 let smallest = ty.constant(i64::MIN >> (64 - ty.bits()));
                 let is_smallest = self.code.compare("eq", &dividend, &smallest);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::ir::{Builder, Label, Odds, Type, Value, Variable};
+use crate::ir::{Builder, Label, Likelihood, Type, Value, Variable};
 use crate::module::{Exit, Module};
 
 /// The copy of the module's first table, which has only the translated functions.
@@ -86,11 +86,14 @@ impl Translator<'_> {
         self.pop_array().map(|value| self.code.cast("bitcast", &value, ty))
     }
 
-    pub(super) fn pop_condition(&mut self) -> (Value, Odds) {
+    pub(super) fn pop_condition(&mut self) -> (Value, Likelihood) {
         let value = self.pop();
-        let odds =
-            if self.rarely_true.as_ref() == Some(&value) { Odds::Rarely } else { Odds::Unknown };
-        (self.code.compare("ne", &value, &Type::I32.zero()), odds)
+        let likelihood = if self.rarely_true.as_ref() == Some(&value) {
+            Likelihood::Unlikely
+        } else {
+            Likelihood::Unknown
+        };
+        (self.code.compare("ne", &value, &Type::I32.zero()), likelihood)
     }
 
     /// The block that gets an exception from the current instruction.

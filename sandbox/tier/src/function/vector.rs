@@ -3,7 +3,7 @@
 use super::mnemonic::Mnemonic;
 use super::translator::Translator;
 use crate::error::{INSTRUCTION, Result};
-use crate::ir::{Odds, Type, Value};
+use crate::ir::{Likelihood, Type, Value};
 
 impl Translator<'_> {
     pub(super) fn vector(&mut self, mnemonic: &Mnemonic) -> Result<Value> {
@@ -54,7 +54,7 @@ impl Translator<'_> {
                 let [a, b] = self.pop_as(ty);
                 let wins =
                     self.code.compare(if operation == "pmin" { "olt" } else { "ogt" }, &b, &a);
-                self.code.select(&wins, [&b, &a], Odds::Unknown)
+                self.code.select(&wins, [&b, &a], Likelihood::Unknown)
             }
             _ => return None,
         })
@@ -104,7 +104,11 @@ impl Translator<'_> {
                 let [a, b] = self.pop_as(ty);
                 let product = self.code.intrinsic("x86.ssse3.pmul.hr.sw.128", ty, &[&a, &b]);
                 let overflows = self.code.compare("eq", &product, &ty.constant(i16::MIN));
-                self.code.select(&overflows, [&ty.constant(i16::MAX), &product], Odds::Unknown)
+                self.code.select(
+                    &overflows,
+                    [&ty.constant(i16::MAX), &product],
+                    Likelihood::Unknown,
+                )
             }
             _ => return Err(INSTRUCTION),
         })

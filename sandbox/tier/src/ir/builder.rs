@@ -24,18 +24,18 @@ attributes #0 = { nounwind "probe-stack"="inline-asm" "disable-tail-calls"="true
 
 /// How often a condition holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Odds {
+pub(crate) enum Likelihood {
     Unknown,
-    Rarely,
-    Mostly,
+    Unlikely,
+    Likely,
 }
 
-impl Display for Odds {
+impl Display for Likelihood {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Unknown => "",
-            Self::Rarely => ", !prof !0",
-            Self::Mostly => ", !prof !1",
+            Self::Unlikely => ", !prof !0",
+            Self::Likely => ", !prof !1",
         })
     }
 }
@@ -124,8 +124,13 @@ impl Builder {
         self.cast(if to.bits() < value.ty.bits() { "trunc" } else { "zext" }, value, to)
     }
 
-    pub(crate) fn select(&mut self, condition: &Value, [a, b]: [&Value; 2], odds: Odds) -> Value {
-        self.compute(a.ty, format_args!("select {condition}, {a}, {b}{odds}"))
+    pub(crate) fn select(
+        &mut self,
+        condition: &Value,
+        [a, b]: [&Value; 2],
+        likelihood: Likelihood,
+    ) -> Value {
+        self.compute(a.ty, format_args!("select {condition}, {a}, {b}{likelihood}"))
     }
 
     /// LLVM declares an intrinsic by itself.
@@ -205,9 +210,9 @@ impl Builder {
     }
 
     /// Jumps if `condition` holds, and otherwise continues in a new block.
-    pub(crate) fn jump_if(&mut self, condition: &Value, target: Label, odds: Odds) {
+    pub(crate) fn jump_if(&mut self, condition: &Value, target: Label, likelihood: Likelihood) {
         let next = self.label();
-        self.write(format_args!("br {condition}, {target}, {next}{odds}"));
+        self.write(format_args!("br {condition}, {target}, {next}{likelihood}"));
         self.start(next);
     }
 

@@ -58,7 +58,7 @@ pub fn cases(name: &str, script: &str) -> Result<Vec<Case>, wast::Error> {
         }
     }
     programs.extend(subject.and_then(|it| it.program()));
-    let case = |(number, wasm)| Case::new(format!("specification/{name}/{number}"), wasm);
+    let case = |(number, wasm)| Case::new(format!("spec/{name}/{number}"), wasm);
     Ok(programs.into_iter().enumerate().map(case).collect())
 }
 

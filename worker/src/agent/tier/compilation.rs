@@ -1,14 +1,11 @@
 //! Runs one compilation for the optimising tier at a time, in the background.
 
 use std::collections::BTreeSet;
-use std::env;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use manyhands_core::base::time::Span;
 use manyhands_core::internal::tier::Order;
-use manyhands_os::user_cache;
-use manyhands_sandbox::internal::tier::CLANG;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
@@ -23,16 +20,6 @@ const IDLE_MAX: Duration = Duration::from_secs(300);
 /// The compiler's memory limit: a base amount, and a multiple of the module's size.
 const MEMORY_BYTES_MIN: u64 = 1 << 30;
 const MEMORY_PER_MODULE_BYTE: u64 = 20;
-
-/// The compiler that `manyhands cc --install compiler` has installed, or else the system's of the
-/// same version.
-pub(super) fn find_clang() -> Option<PathBuf> {
-    let prefix = CLANG.replace("clang", "compiler");
-    let installed = user_cache::folder("cc").map(|cache| cache.join(prefix).join("bin"));
-    let path = env::var_os("PATH");
-    let folders = installed.into_iter().chain(path.iter().flat_map(env::split_paths));
-    folders.map(|folder| folder.join(CLANG)).find(|it| it.is_absolute() && it.is_file())
-}
 
 /// The end of a compilation.
 #[derive(Debug)]

@@ -2,11 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::compilation::find_clang;
 use super::{Run, Tier};
 use crate::control::snapshot::{TierProgram, TierState, TierSummary};
-
-const NO_COMPILER: &str = "its compiler is missing; run `manyhands cc --install compiler`";
+use crate::slots::tier::requirements::require_clang;
 
 impl Tier {
     /// `None` unless the tier is turned on. It lists the programs of the `busy` slots.
@@ -14,10 +12,10 @@ impl Tier {
         &self,
         busy: impl Iterator<Item = usize>,
     ) -> Option<TierSummary> {
-        let problem = self.setting?.err().or_else(|| find_clang().is_none().then_some(NO_COMPILER));
+        let problem = self.setting?.and_then(|()| require_clang()).err();
         let mut runs: Vec<Run> = busy.filter_map(|slot| self.runs[slot]).collect();
         // Of a program's runs, the one that got furthest describes it.
-        runs.sort_by_key(|run| (run.is_allowed, run.generation));
+        runs.sort_by_key(|run| (run.state.is_allowed, run.state.generation));
         let runs: BTreeMap<[u8; 32], Run> = runs.into_iter().map(|it| (it.module, it)).collect();
         let programs = runs.values().filter_map(|run| self.program(run)).collect();
         Some(TierSummary { problem: problem.map(str::to_owned), programs })
@@ -25,9 +23,10 @@ impl Tier {
 
     fn program(&self, run: &Run) -> Option<TierProgram> {
         let module = self.modules.get(&run.module)?;
-        let state = match run.generation {
+        let state = match run.state.generation {
             Some(_) => TierState::Optimised,
-            None if !run.is_allowed => TierState::NotAllowed,
+            None if !run.has_checkpoints => TierState::NoCheckpoints,
+            None if !run.state.is_allowed => TierState::NotAllowed,
             None if self.compilation.module() == Some(run.module) => TierState::Compiling,
             None if !module.planner.has_long_runs() => TierState::ShortUnits,
             None => TierState::Waiting,

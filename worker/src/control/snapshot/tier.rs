@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 pub struct TierSummary {
     /// Why it cannot compile anything.
     pub problem: Option<String>,
-    /// The running programs that have checkpoints.
+    /// The running programs.
     pub programs: Vec<TierProgram>,
 }
 
@@ -30,7 +30,7 @@ pub struct TierProgram {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum TierState {
-    /// It has not run long enough yet.
+    /// It has not run long enough to pay for compiling, or for a run that failed.
     Waiting,
     /// It is being compiled.
     Compiling,
@@ -38,6 +38,8 @@ pub enum TierState {
     Optimised,
     /// Its units are too short.
     ShortUnits,
+    /// Its job has no checkpoints.
+    NoCheckpoints,
     /// Its unit must run in wasmtime.
     NotAllowed,
 }
@@ -58,11 +60,14 @@ impl fmt::Display for TierSummary {
 impl fmt::Display for TierProgram {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let state = match self.state {
-            TierState::Waiting => "in wasmtime, until it has run long enough",
+            TierState::Waiting => "in wasmtime, until it has run longer",
             TierState::Compiling => "in wasmtime, while it is compiled",
             TierState::Optimised => "optimised",
             TierState::ShortUnits => "in wasmtime, because its units are short",
-            TierState::NotAllowed => "in wasmtime, which this unit or its project requires",
+            TierState::NoCheckpoints => "in wasmtime, because its job has no checkpoints",
+            TierState::NotAllowed => {
+                "in wasmtime, because its unit is being checked, or its project disallows the tier"
+            }
         };
         write!(f, "{}: {state}", self.job)?;
         if let Some(percent) = self.speed_percent.filter(|_| self.state == TierState::Optimised) {

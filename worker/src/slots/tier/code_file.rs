@@ -33,8 +33,7 @@ pub(crate) fn read(path: &Path) -> io::Result<(BTreeSet<u32>, Vec<u8>)> {
 }
 
 fn parse(bytes: &[u8]) -> Option<(BTreeSet<u32>, Vec<u8>)> {
-    let (content, hash) = bytes.split_last_chunk::<{ sealed::HASH_BYTES }>()?;
-    let (count, rest) = (blake3::hash(content) == *hash).then_some(content)?.split_first_chunk()?;
+    let (count, rest) = sealed::content(bytes)?.split_first_chunk()?;
     let (functions, object) = rest.split_at_checked(4 * u32::from_le_bytes(*count) as usize)?;
     let functions = functions.as_chunks().0.iter().map(|index| u32::from_le_bytes(*index));
     Some((functions.collect(), object.to_vec()))

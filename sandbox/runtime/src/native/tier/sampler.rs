@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicU32, AtomicU64};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use manyhands_core::internal::tier::{FunctionProfile, Paces, Profile};
+use manyhands_core::internal::tier::{FunctionProfile, Profile, Timings};
 use nix::libc;
 use nix::sys::signal::{
     SaFlags, SigAction, SigEvent, SigHandler, SigSet, SigevNotify, Signal, sigaction,
@@ -52,7 +52,7 @@ pub(crate) struct Sampler {
     functions: Vec<Function>,
     samples: AtomicU32,
     wasmtime_us: AtomicU64,
-    paces: Mutex<Paces>,
+    timings: Mutex<Timings>,
 }
 
 impl Sampler {
@@ -71,15 +71,16 @@ impl Sampler {
         });
         let mut functions: Vec<Function> = functions.collect();
         functions.sort_unstable_by_key(|function| function.code.start);
-        let (samples, wasmtime_us, paces) = Default::default();
-        Some(Self { functions, samples, wasmtime_us, paces })
+        let (samples, wasmtime_us, timings) = Default::default();
+        Some(Self { functions, samples, wasmtime_us, timings })
     }
 
     /// Records the seconds per unit of work of two adjacent periods.
-    pub(crate) fn record_paces(&self, wasmtime: f64, optimised: f64) {
+    pub(crate) fn record_timings(&self, wasmtime: f64, optimised: f64) {
         let per_billion = |pace: f64| Duration::try_from_secs_f64(pace * 1e9).map_or(0, micros);
-        let paces = Paces { wasmtime: per_billion(wasmtime), optimised: per_billion(optimised) };
-        self.paces.lock().unwrap_or_else(PoisonError::into_inner).add(paces);
+        let timings =
+            Timings { wasmtime: per_billion(wasmtime), optimised: per_billion(optimised) };
+        self.timings.lock().unwrap_or_else(PoisonError::into_inner).add(timings);
     }
 
     /// Returns the samples since the last call.
@@ -93,7 +94,9 @@ impl Sampler {
             functions: functions.collect(),
             wasmtime_us: self.wasmtime_us.swap(0, Relaxed),
             code_bytes: self.functions.iter().map(|it| it.code.len() as u64).sum(),
-            paces: std::mem::take(&mut self.paces.lock().unwrap_or_else(PoisonError::into_inner)),
+            timings: std::mem::take(
+                &mut self.timings.lock().unwrap_or_else(PoisonError::into_inner),
+            ),
         }
     }
 

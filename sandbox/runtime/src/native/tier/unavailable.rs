@@ -42,7 +42,7 @@ impl Sampler {
         None
     }
 
-    pub(crate) const fn record_paces(&self, _: f64, _: f64) {
+    pub(crate) const fn record_timings(&self, _: f64, _: f64) {
         match *self {}
     }
 
