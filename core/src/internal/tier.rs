@@ -20,10 +20,10 @@ const ALLOWANCE_DIVISOR: i64 = 12;
 /// taken this many times the cost of compiling again.
 const PAYBACK_FACTOR: u64 = 4;
 
-/// The CPU time of compiling on a current processor, per KiB of wasmtime's code: for the bridged
-/// module, and for the hot functions.
-const MODULE_US_PER_KIB: u64 = 1_800;
-const HOT_US_PER_KIB: u64 = 14_000;
+/// The CPU time of compiling, per KiB of wasmtime's code: for the bridged module, and for the hot
+/// functions. A current processor needs about half, because an attempt that takes longer is lost.
+const MODULE_US_PER_KIB: u64 = 3_000;
+const HOT_US_PER_KIB: u64 = 28_000;
 const COST_MIN: Span = Span(500);
 
 /// A sealed process serves one job, so each unit may have to start one. That takes a fiftieth of

@@ -7,11 +7,13 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, ValueEnum};
 use manyhands_passes::resumable;
-use manyhands_prepare::{Prepared, prepare, tune, without_metering};
+use manyhands_prepare::{Prepared, abi, prepare, tune, without_metering};
 use manyhands_sandbox::internal::tier::Callees;
 use manyhands_sandbox::{BenchmarkSandbox, Control, Program, Sandbox, Unit, run};
 use manyhands_twin::CaseResult;
 use manyhands_twin::internal::tier;
+use manyhands_wasm::info::ModuleInfo;
+use wasmparser::ExternalKind;
 
 use crate::Failure;
 use crate::unit_args::UnitArgs;
@@ -24,7 +26,7 @@ const PROFILE_MS: u64 = 4_000;
 /// and gets its result.
 #[derive(Debug, Args)]
 pub(crate) struct Serve {
-    /// The module of a command
+    /// The module
     module: PathBuf,
     /// The form of the module to run
     #[arg(long, value_enum)]
@@ -44,14 +46,18 @@ enum Form {
     Metered,
     /// With checkpoints
     Resumable,
-    /// With the optimising tier
+    /// With the optimising tier. A step program keeps its own steps
     Optimised,
 }
 
 impl Serve {
     pub(crate) fn run(self) -> Result<(), Failure> {
         let (mut module, unit) = (fs::read(&self.module)?, self.unit.load()?);
-        if matches!(self.form, Form::Resumable | Form::Optimised) {
+        let is_command = || {
+            ModuleInfo::read(&module)
+                .is_ok_and(|it| it.export(abi::ENTRY_STEP, ExternalKind::Func).is_none())
+        };
+        if self.form == Form::Resumable || self.form == Form::Optimised && is_command() {
             module = resumable::transform(&module, resumable::STEP_WORK)?;
         }
         let mut requests = io::stdin().lines();

@@ -62,7 +62,7 @@ pub(crate) fn job_moves_to_the_tier_and_survives_crashes() -> Result<(), String>
     grid.stop_coordinator();
     grid.set("optimising_tier = false\n");
     grid.start_coordinator();
-    submit_tests(&grid, 1_000, 1);
+    submit_tests(&grid, 500, 1);
     wait_for_state(&grid, "fast", "not-allowed");
     Ok(())
 }

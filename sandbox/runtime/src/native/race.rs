@@ -69,7 +69,7 @@ impl Race {
         self.contests[choice as usize].is_some_and(|it| it.is_chosen != is_reversed)
     }
 
-    /// Postpones the current trial, because its period will not be completed.
+    /// Postpones the current trial, because its period cannot be compared.
     pub(crate) fn interrupt(&mut self) {
         self.trial = None;
     }

@@ -18,18 +18,29 @@ use crate::termination::Termination;
 /// Shorter steps are timed together.
 const PERIOD_MIN: Duration = Duration::from_millis(5);
 
+/// Page faults slow a run's first period down, so it counts only if it is this long. A Python unit
+/// has no other.
+const FIRST_PERIOD_MIN: Duration = Duration::from_millis(200);
+
 /// The start of a timed period.
 struct Period {
     started_at: Instant,
     cpu: Duration,
     work: u64,
+    is_first: bool,
+}
+
+impl Period {
+    fn start(guest: &mut GuestInstance<'_>, is_first: bool) -> Self {
+        Self { started_at: Instant::now(), cpu: cpu_time(), work: guest.work(), is_first }
+    }
 }
 
 pub(super) struct Stepper<'a> {
     program: &'a Program,
     step: TypedFunc<(), i32>,
     race: Race,
-    /// `None` during the first step, which page faults make slower than the others.
+    /// `None` if the program has only one form.
     period: Option<Period>,
     doubles_flag: Option<Global>,
     optimised: Option<OptimisedRun<'a>>,
@@ -41,13 +52,12 @@ pub(super) struct Stepper<'a> {
 impl<'a> Stepper<'a> {
     pub(super) fn new(guest: &mut GuestInstance<'a>) -> Result<Self, Termination> {
         let program = guest.program;
-        let mut race = *program.race.lock().unwrap_or_else(PoisonError::into_inner);
-        race.interrupt();
+        let race = *program.race.lock().unwrap_or_else(PoisonError::into_inner);
         Ok(Self {
             program,
             step: guest.export(abi::ENTRY_STEP)?,
             race,
-            period: None,
+            period: race.has_choices().then(|| Period::start(guest, true)),
             doubles_flag: guest.instance.get_global(&mut guest.store, DOUBLES_FLAG),
             optimised: program
                 .code
@@ -66,7 +76,7 @@ impl<'a> Stepper<'a> {
     ) -> Result<i32, Termination> {
         let uses = |choice: Choice| match self.program.schedule {
             Some(schedule) => schedule[choice as usize] >> (number % 64) & 1 == 1,
-            None => self.period.is_some() && self.race.uses(choice),
+            None => self.race.uses(choice),
         };
         if let Some(flag) = self.doubles_flag {
             let value = Val::I32(uses(Choice::Doubles).into());
@@ -85,22 +95,20 @@ impl<'a> Stepper<'a> {
         // Only wasmtime reports traps.
         let trapped = || HostError::new(HostErrorKind::Engine, "the optimised code trapped");
         let result = result.map_err(|error| classify_error(&error))?.ok_or_else(trapped)?;
-        if self.race.has_choices()
-            && self.period.as_ref().is_none_or(|it| it.started_at.elapsed() >= PERIOD_MIN)
-        {
-            self.end_period(guest.work());
+        if let Some(start) = self.period.take_if(|it| it.started_at.elapsed() >= PERIOD_MIN) {
+            let end = Period::start(guest, false);
+            self.record(&start, &end);
+            self.period = Some(end);
         }
         Ok(result)
     }
 
-    fn end_period(&mut self, work: u64) {
-        let cpu = cpu_time();
-        let Some(start) = self.period.replace(Period { started_at: Instant::now(), cpu, work })
-        else {
-            return;
-        };
-        let work = work.wrapping_sub(start.work).max(1);
-        let pace = cpu.saturating_sub(start.cpu).as_secs_f64() / work as f64;
+    fn record(&mut self, start: &Period, end: &Period) {
+        let cpu = end.cpu.saturating_sub(start.cpu);
+        if start.is_first && cpu < FIRST_PERIOD_MIN {
+            return self.race.interrupt();
+        }
+        let pace = cpu.as_secs_f64() / end.work.wrapping_sub(start.work).max(1) as f64;
         if let Some(comparison) = self.race.record(pace)
             && comparison.choice == Choice::Optimised
             && let Some(sampler) = &self.program.sampler

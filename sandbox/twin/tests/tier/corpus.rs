@@ -58,7 +58,7 @@ pub(crate) fn integer_instructions_agree() -> Result<(), String> {
         }
     }
     let table = assert_agree(specification::cases("integers", &script).unwrap().into_iter());
-    let counts = [Status::Success, Status::Trap].map(|it| table.count("specification", it));
+    let counts = [Status::Success, Status::Trap].map(|it| table.count("spec", it));
     assert_eq!(counts, [18, 34], "{table}");
     Ok(())
 }

@@ -17,6 +17,7 @@ fn main() -> std::process::ExitCode {
         running::stack_overflows_are_caught,
         running::checkpoints_move_between_the_engines,
         running::profile_has_the_busy_function_and_its_callers,
+        running::unit_of_one_step_is_optimised,
         running::damaged_object_files_are_refused,
     )
 }

@@ -166,6 +166,14 @@ pub(crate) fn profile_has_the_busy_function_and_its_callers() -> Result<(), Stri
     Ok(())
 }
 
+pub(crate) fn unit_of_one_step_is_optimised() -> Result<(), String> {
+    needs_tier()?;
+    let (bridged, object) = translate(&step_program("", ""), [0]);
+    let report = run_plainly(&bridged.with_code(&object).unwrap());
+    assert!(report.usage.steps == 1 && report.usage.is_optimised);
+    Ok(())
+}
+
 pub(crate) fn damaged_object_files_are_refused() -> Result<(), String> {
     needs_tier()?;
     let prepared = step_program("(call_indirect (i32.const 0))", "(table funcref (elem 1)) (func)");
