@@ -32,8 +32,13 @@ pub(super) fn edit(
     pass: impl FnOnce(&[Operator<'_>], &mut Editor<'_>),
 ) -> Result<Option<Vec<u8>>> {
     let params = info.function_type(function).map_or(&[][..], |ty| ty.params());
-    let operators = body.get_operators_reader()?.into_iter_with_offsets();
-    let (code, mut offsets): (Vec<_>, Vec<_>) = operators.collect::<Result<_>>()?;
+    // Collecting an iterator of results takes twice as long as this loop.
+    let (mut reader, capacity) = (body.get_operators_reader()?, body.as_bytes().len() / 2);
+    let (mut code, mut offsets) = (Vec::with_capacity(capacity), Vec::with_capacity(capacity));
+    while !reader.eof() {
+        offsets.push(reader.original_position());
+        code.push(reader.read()?);
+    }
     let (wasm, locals) = (&wasm[..body.range().end], LocalTypes::read(params, body)?);
     offsets.push(wasm.len());
     let mut editor = Editor { wasm, offsets, locals, added_locals: Vec::new(), out: Vec::new() };
