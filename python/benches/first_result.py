@@ -1,9 +1,9 @@
-"""Measures the CPU time and memory that a new host needs for its first SciPy result.
+"""Measures the CPU time and memory that a new host needs for its first SciPy and pandas results.
 
     XDG_CACHE_HOME=EMPTY_FOLDER MANYHANDS_RUNTIMES=FOLDER python python/benches/first_result.py
 
-Needs Linux, manyhands and scipy. The time includes the coordinator's. The floor is a native Python
-that imports SciPy and makes the same call.
+Needs Linux, manyhands, pandas and scipy. The time includes the coordinator's. The floor is a
+native Python that imports the package and makes the same call.
 """
 
 import concurrent.futures
@@ -12,6 +12,7 @@ import os
 import re
 import time
 from pathlib import Path
+from typing import Dict
 
 from engines import children, cpu_seconds
 from manyhands import Grid
@@ -23,6 +24,12 @@ def root() -> float:
     return float(brentq(lambda x: x * x - 4, 0, 10))
 
 
+def mean() -> float:
+    import pandas
+
+    return float(pandas.Series([1, 2]).mean())
+
+
 def peak_mib(process: int) -> float:
     """The largest peak resident memory of a process or any of its descendants."""
     with contextlib.suppress(OSError, IndexError):  # The process has ended.
@@ -32,13 +39,14 @@ def peak_mib(process: int) -> float:
 
 
 def main() -> None:
-    started = time.process_time()
-    expected = root()
-    native = time.process_time() - started
     with Grid.local(slots=1, progress=False) as grid:
         spent = 0.0
-        for name in ("scipy_first", "scipy_next_job"):
-            call, peak = grid.submit(root), 0.0
+        floors: Dict[object, float] = {}
+        for name, function in {"scipy_first": root, "scipy_next_job": root, "pandas": mean}.items():
+            started = time.process_time()
+            expected = function()
+            native = floors.setdefault(function, time.process_time() - started)
+            call, peak = grid.submit(function), 0.0
             while not call.done():
                 concurrent.futures.wait([call], timeout=0.2)
                 peak = max(peak, *map(peak_mib, children(os.getpid())))
