@@ -8,6 +8,10 @@
 /// 1.6 %.
 const INTERVAL_MAX: u32 = 64;
 
+/// The periods before the first trial. A period can be a whole unit, so a short job must not spend
+/// much of its time on a trial.
+const INTERVAL_FIRST: u32 = 10;
+
 /// The default form stays unless another takes at most this share of its time.
 const MARGIN: f64 = 0.9;
 
@@ -55,7 +59,11 @@ pub(crate) struct Race {
 
 impl Race {
     pub(crate) fn add(&mut self, choice: Choice) {
-        let contest = Contest { is_chosen: choice.is_default(), interval: 8, wait: 4 };
+        let contest = Contest {
+            is_chosen: choice.is_default(),
+            interval: INTERVAL_FIRST,
+            wait: INTERVAL_FIRST,
+        };
         self.contests[choice as usize] = Some(contest);
     }
 
@@ -139,6 +147,6 @@ mod tests {
         race.add(Choice::Optimised);
         let mut run = |_| race.record(factor(race.uses(Choice::Optimised), 0.5));
         let expected = Comparison { choice: Choice::Optimised, with: 0.5, without: 1.0 };
-        assert_eq!((0..30).filter_map(&mut run).collect::<Vec<_>>(), [expected; 2]);
+        assert_eq!((0..40).filter_map(&mut run).collect::<Vec<_>>(), [expected; 2]);
     }
 }
