@@ -336,6 +336,7 @@ impl Grid {
     }
 
     /// Polls until `condition` holds.
+    #[track_caller]
     pub fn wait_until(&self, condition: impl Fn(&Self) -> bool) {
         let end = Instant::now() + TIMEOUT;
         while !condition(self) {

@@ -28,6 +28,7 @@ fn program(grid: &Grid, worker: &str) -> Value {
     grid.status(worker)["tier"]["programs"][0].clone()
 }
 
+#[track_caller]
 fn wait_for_state(grid: &Grid, worker: &str, state: &str) {
     grid.wait_until(|grid| program(grid, worker)["state"] == state);
 }
