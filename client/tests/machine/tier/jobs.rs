@@ -14,11 +14,11 @@ use crate::grid::{Grid, JobNumber};
 
 const TIER: &str = "optimising_tier = true\ncheckpoint_interval = '1 s'";
 
-/// A job whose units compute for a few seconds each.
-fn submit_tests(grid: &Grid, units: u32, quorum: u8) -> JobNumber {
+/// A job whose units compute for a few seconds each. An earlier job's exponent reuses its results.
+fn submit_tests(grid: &Grid, exponent: u32, units: u32, quorum: u8) -> JobNumber {
     let module = concat!(env!("CARGO_MANIFEST_DIR"), "/../tasks/wasm/mersenne.wasm");
     grid.submit_text(&format!(
-        "name = 'primes'\nmodule = {module:?}\nargs = ['30011']\noutputs = ['result.txt']\n\
+        "name = 'primes'\nmodule = {module:?}\nargs = ['{exponent}']\noutputs = ['result.txt']\n\
          memory = '64 MiB'\nquorum.size = {quorum}\n\
          axis = [{{ name = 'n', range = {{ start = 1, end = {units} }} }}]"
     ))
@@ -42,7 +42,7 @@ pub(crate) fn job_moves_to_the_tier_and_survives_crashes() -> Result<(), String>
     needs_full_run()?;
     let mut grid = Grid::start();
     grid.add_worker("fast", "ada", TIER);
-    let warm_up = submit_tests(&grid, 1_000, 1);
+    let warm_up = submit_tests(&grid, 30_011, 1_000, 1);
     grid.wait_until(|grid| program(grid, "fast")["speed_percent"].is_u64());
     assert!(status_text(&grid, "fast").contains("primes: optimised, "));
     grid.ok(&["cancel", &warm_up.0.to_string()]);
@@ -50,7 +50,7 @@ pub(crate) fn job_moves_to_the_tier_and_survives_crashes() -> Result<(), String>
     // The code outlives the worker, and serves another job of the same program.
     grid.crash_worker("fast");
     grid.restart_worker("fast").wait_for(|line| line.starts_with("connected"));
-    let job = submit_tests(&grid, 3, 2);
+    let job = submit_tests(&grid, 30_013, 3, 2);
     wait_for_state(&grid, "fast", "optimised");
     grid.wait_until(|grid| grid.status("fast")["slots"][0]["work"]["cpu_ms"].as_u64() > Some(0));
     children(grid.worker("fast").id()).into_iter().for_each(|slot| _ = kill(slot, Signal::SIGKILL));
@@ -63,7 +63,7 @@ pub(crate) fn job_moves_to_the_tier_and_survives_crashes() -> Result<(), String>
     grid.stop_coordinator();
     grid.set("optimising_tier = false\n");
     grid.start_coordinator();
-    submit_tests(&grid, 500, 1);
+    submit_tests(&grid, 30_029, 1_000, 1);
     wait_for_state(&grid, "fast", "not-allowed");
     Ok(())
 }
@@ -113,7 +113,7 @@ pub(crate) fn units_stay_in_wasmtime_without_a_working_compiler() -> Result<(), 
     grid.add_worker("ada", "ada", TIER);
     assert!(status_text(&grid, "ada").contains("inactive, because its compiler is missing"));
     fake_clang(&compiler_folder(&grid.path("cache/manyhands/cc")), "puts(\"nonsense\");");
-    let job = submit_tests(&grid, 1_000, 1);
+    let job = submit_tests(&grid, 30_011, 1_000, 1);
     grid.wait_until(|grid| program(grid, "ada")["error"].is_string());
     let status = status_text(&grid, "ada");
     assert!(
