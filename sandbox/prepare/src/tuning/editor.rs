@@ -32,7 +32,7 @@ pub(super) fn edit(
     pass: impl FnOnce(&[Operator<'_>], &mut Editor<'_>),
 ) -> Result<Option<Vec<u8>>> {
     let params = info.function_type(function).map_or(&[][..], |ty| ty.params());
-    // Collecting an iterator of results takes twice as long as this loop.
+    // Collecting an iterator of results was prominent in a profile.
     let (mut reader, capacity) = (body.get_operators_reader()?, body.as_bytes().len() / 2);
     let (mut code, mut offsets) = (Vec::with_capacity(capacity), Vec::with_capacity(capacity));
     while !reader.eof() {

@@ -1,8 +1,8 @@
 //! Keeps LLVM from vectorising loops that mostly move scattered elements, such as those of
 //! `TRANSPOSE` and `WHERE`.
 //!
-//! It would compute their addresses in vectors and then access each lane by itself, which takes two
-//! to three times as long as the plain loop.
+//! It would compute their addresses in vectors and then access each lane by itself, which takes
+//! about twice as long as the plain loop.
 
 use std::collections::HashMap;
 
