@@ -15,9 +15,12 @@ logical :: m(n * n), mm(n, n)
 character(20) :: words(n)
 type(point) :: points(n)
 type(series) :: first
+real(8) :: big_a(5 * n, 5 * n)
+complex(8) :: wave_a(n, n)
 
 ! Results.
-real(8) :: s, u(n * n), z(n), c(n, n), cube(n, n, 3)
+real(8) :: s, u(n * n), z(n), c(n, n), cube(n, n, 3), big_c(5 * n, 5 * n)
+complex(8) :: wave_c(n, n)
 real(8), allocatable :: grown(:), table(:, :)
 integer :: i, found(n), place(2), bits(2 * n * n)
 logical :: yes, flags(n)
@@ -44,7 +47,7 @@ subroutine set_up
   a = reshape(v, [n, n]); b = reshape(w, [n, n]); j = reshape(k, [n, n])
   m = mod(k, 3) /= 0; mm = mod(j, 3) /= 0
   words = '  word'; points%x = x; first%values = x; grown = x; table = a; text = ''
-  own = x
+  own = x; big_a = reshape(v, shape(big_a), v); wave_a = cmplx(a, b, 8)
   open (10, status='scratch')
   open (11, status='scratch', form='unformatted')
   open (12, status='scratch', form='unformatted', access='stream')

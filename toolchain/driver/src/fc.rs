@@ -13,7 +13,7 @@ use manyhands_console::failure::Failure;
 use manyhands_console::terminal::Terminal;
 use manyhands_passes::internal::edit_fortran;
 use manyhands_toolchain::abi::Abi;
-use manyhands_toolchain::arguments::{Language, output};
+use manyhands_toolchain::arguments::{Language, Target, output};
 use manyhands_toolchain::dialect::is_feature_test;
 use manyhands_toolchain::gfortran::statements::decode;
 use manyhands_toolchain::gfortran::{self, F77_OPTIONS, Request, dependencies};
@@ -30,6 +30,10 @@ use crate::messages;
 
 /// Selects f2c, although flang is installed.
 const F2C_OPTION: &str = "--f2c";
+
+/// The runtime's functions for arrays, as bitcode. At link time, it is too late to optimise their
+/// descriptors away.
+const ARRAY_FUNCTIONS: &str = "manyhands-fortran-arrays.bc";
 
 /// Whose defaults apply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -80,6 +84,11 @@ pub(crate) fn compile(dialect: Dialect, args: &[OsString]) -> Result<ExitCode, F
     }
     if !request.sources.is_empty() && !request.has_code() {
         return Ok(ExitCode::SUCCESS);
+    }
+    if !request.sources.is_empty() {
+        let Target { sysroot, triple, .. } = compiler.target();
+        rest.extend(["-Xclang", "-mlink-bitcode-file", "-Xclang"].map(OsString::from));
+        rest.push(sysroot.join("lib").join(triple).join(ARRAY_FUNCTIONS).into());
     }
     compile_with(&compiler, Language::C, &rest)
 }

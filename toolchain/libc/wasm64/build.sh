@@ -277,19 +277,29 @@ compile_flang_runtime() {
     compile "$with_passes $flang_options" $(printf '%s\n' *.cpp "${rare[@]}" | sort | uniq -u)
 }
 
+# `manyhands fc` links these functions into each source that calls them. Their loops are unrolled
+# and vectorised there, when ranks and strides are known.
+compile_fortran_arrays() {
+    local later="-fno-vectorize -fno-slp-vectorize -mllvm -unroll-runtime=false"
+    local convert="$clang -x ir -emit-llvm -Xclang -disable-llvm-passes"
+    printf '#include "%s"\n' arrays/*.cc >arrays.cc
+    compile "$with_passes $flang_options -flto $later -I." arrays.cc
+    $convert -S arrays.cc.o -o - | sed 's/^define hidden /define linkonce_odr hidden /' |
+        $convert -c - -o "$lib/manyhands-fortran-arrays.bc"
+}
+
 archive_fortran() {
     rm -rf fortran && cp -R "$here/fortran" . && cd fortran
     local c="$with_passes $gfortran_options -I../layer -isystem $include/openmp"
-    compile "$c" gnu.c modules.c statement.c transfers.c units.c
+    local inlined=(arithmetic.c bounds.c openmp.c)
+    # shellcheck disable=SC2035,SC2046
+    compile "$c" $(printf '%s\n' *.c "${inlined[@]}" | sort | uniq -u)
     compile "$with_passes $flang_options" ./*.cc
-    # These are inlined into programs.
     compile "$c -flto" openmp.c
     compile "$with_passes -flto -fcx-fortran-rules" arithmetic.c bounds.c
-    # Their loops are unrolled and vectorised afterwards, when ranks and strides are known.
-    local later="-fno-vectorize -fno-slp-vectorize -mllvm -unroll-runtime=false"
-    compile "$with_passes $flang_options -flto $later -I." arrays/*.cc
+    compile_fortran_arrays
     rm -f "$lib/libmanyhands-fortran.a"
-    "$AR" qcs "$lib/libmanyhands-fortran.a" ./*.o arrays/*.o ../gcc/libgfortran/*/*.o \
+    "$AR" qcs "$lib/libmanyhands-fortran.a" ./*.o ../gcc/libgfortran/*/*.o \
         ../llvm/flang-rt/lib/runtime/*.o
     link_everything -lmanyhands-fortran
 }

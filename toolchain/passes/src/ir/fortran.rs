@@ -14,6 +14,7 @@ mod extrema;
 mod gathers;
 mod guards;
 mod locals;
+mod matmul;
 mod module;
 mod names;
 mod options;
@@ -57,6 +58,7 @@ pub fn lower(ir: &str, options: &Options) -> String {
         module.globals.extend(locals::initialise(function, &types, options));
     }
     extrema::use_branches(&mut module);
+    matmul::use_runtime(&mut module);
     gathers::keep_scalar(&mut module);
     temporaries::use_stack(&mut module, options.locals);
     threadprivate::declare_pure(&mut module);

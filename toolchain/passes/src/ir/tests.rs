@@ -45,8 +45,8 @@ fn passes_for_c_edit_their_samples() {
 #[test]
 fn passes_for_fortran_edit_their_samples() {
     let options = Options { is_optimised: true, ..Options::default() };
-    let names = "abi barriers closures extended extrema gathers guards locals main powers \
-                 temporaries threadprivate";
+    let names = "abi barriers closures extended extrema gathers guards locals main matmul \
+                 powers temporaries threadprivate";
     for name in names.split(' ').map(|it| format!("fortran/{it}.ll")) {
         assert_edits(&name, |ir| fortran::lower(ir, &options));
         assert_eq!(edit_fortran(&sample(&name).0, &options).missed, None);

@@ -4,6 +4,9 @@ module types
     real :: x = 1
     integer :: k = 2
   end type
+  type, extends(point) :: labelled
+    integer :: label = 0
+  end type
   type series
     integer :: id = 0
     real(8), allocatable :: values(:), table(:, :)
@@ -42,6 +45,9 @@ program arrays
   end do
   call along_each_dimension(cube)
   call extrema
+  call products(7, 9, 8)
+  call products(8, 8, 8)
+  call products(13, 131, 259)
   call structures
   call negate(cube(2, 2:, ::2), 4)
   print *, cube
@@ -68,6 +74,7 @@ contains
     ! In several dimensions, gfortran 12 misses matches with BACK, or with DIM and MASK.
     print *, findloc(a(1, 1:n, 1), 7, 1, a(2, 1:n, 1) > 0, back=.true.)
     print *, findloc(a, 7, a > 7), findloc(words, 'bb', back=.true.), findloc(a, 3_8, kind=2)
+    print *, findloc(words, 'ccc '), findloc(words, 'cccc'), findloc(words, 'b'), findloc(words, '')
     do dim = 1, 3
       ! gfortran 12 departs from the standard for empty lines.
       if (n > 0) print *, iall(a, dim), iany(int(a, 8), dim, a > 3)
@@ -102,6 +109,48 @@ contains
       end do
       print *, cshift(x, each, dim), eoshift(a, each, 99, dim), eoshift(cmplx(a), each, dim=dim)
     end do
+  end subroutine
+
+  ! The elements are small integers, so the order of the additions does not matter.
+  subroutine products(rows, columns, depth)
+    integer :: rows, columns, depth, order(rows)
+    real(8) :: a(rows, depth), b(depth, columns), turned(depth, rows), c(rows, columns)
+    real(8), allocatable :: wide(:, :)
+    complex(8) :: y(rows, depth), z(depth, columns), y_turned(depth, rows), w(rows, columns)
+    real :: a4(rows, depth), b4(depth, columns)
+    complex :: y4(rows, depth), z4(depth, columns)
+
+    a = reshape([(mod(i * 7, 11) - 5, i = 1, size(a))], shape(a))
+    b = reshape([(mod(i * 5, 13) - 6, i = 1, size(b))], shape(b))
+    y = cmplx(a, a(rows:1:-1, :) + 1, 8); z = cmplx(b, 2 - b(:, columns:1:-1), 8)
+    turned = transpose(a); y_turned = transpose(y); a4 = a; b4 = b; y4 = y; z4 = z
+    order = [(mod(i * i, rows) + 1, i = 1, rows)]
+    c = matmul(a, b); call summarise(c)
+    c = matmul(transpose(turned), b); call summarise(c)
+    c = matmul(a(rows:1:-1, :), b(depth:1:-1, :)); call summarise(c)
+    c = matmul(y%im, z%re); call summarise(c)
+    allocate (wide(-2:2 * rows - 3, 3:columns + 2), source=1d0)
+    wide(::2, :) = matmul(transpose(turned), b); call summarise(wide)
+    wide = matmul(wide, transpose(wide)); call summarise(wide)
+    wide = mod(wide, 16d0); wide = matmul(transpose(wide), wide); call summarise(wide)
+    call summarise(dble(matmul(a4, b4)))
+    w = matmul(y, z); call summarise(w%re + 3 * w%im)
+    w = matmul(transpose(y_turned), z); call summarise(w%re + 3 * w%im)
+    w = matmul(y4, z4); call summarise(w%re + 3 * w%im)
+    ! These loops look alike, but compute something else.
+    c = matmul(a(order, :), b); call summarise(c)
+    c = matmul(-a, b) + matmul(a4, b); call summarise(c)
+    c = matmul(merge(a, 1d0, rows < 0), b); call summarise(c)
+    w = matmul(conjg(y), z) + matmul(a, z); call summarise(w%re + 3 * w%im)
+    w = matmul(cmplx(aimag(y), real(y), 8), z); call summarise(w%re + 3 * w%im)
+  end subroutine
+
+  subroutine summarise(values)
+    real(8), intent(in) :: values(:, :)
+    integer(8) :: weights(size(values))
+
+    weights = [(mod(i * 37, 101), i = 1, size(values))]
+    print *, shape(values), sum(weights * pack(nint(values, 8), .true.))
   end subroutine
 
   subroutine extrema
@@ -154,6 +203,8 @@ contains
     type(series) :: one, other
     type(nested) :: outer, copy
     type(point), allocatable :: points(:)
+    class(*), allocatable :: anything
+    class(point), allocatable :: shapes(:)
 
     one = numbered(3)
     allocate (other%table(0:1, 2), source=1d0)
@@ -171,5 +222,24 @@ contains
     copy = outer
     outer%inner = one
     print *, points, copy%points, copy%inner%name, outer%inner%name
+    anything = other; call show(anything)
+    anything = numbered(2); call show(anything)
+    anything = point(5, 6); call show(anything)
+    anything = 7; call show(anything)
+    anything = 8; call show(anything)
+    shapes = points; print *, shapes%k
+    shapes = points(:2); print *, shapes%k
+    shapes = [labelled(1, 2, 3), labelled(4, 5, 6)]; print *, same_type_as(shapes, points), shapes%k
+    shapes = points(:2); print *, same_type_as(shapes, points), shapes%k
+  end subroutine
+
+  subroutine show(anything)
+    class(*) :: anything
+
+    select type (anything)
+    type is (series); print *, anything%values, anything%name
+    type is (point); print *, anything
+    type is (integer); print *, anything
+    end select
   end subroutine
 end program

@@ -6,7 +6,8 @@
 // Its header contradicts assign.h.
 extern "C" void FLANG(Destroy)(const Descriptor &);
 
-namespace {
+// These are not local, so that a program has one copy of each.
+inline namespace manyhands {
 
 INLINE bool has_length_parameters(const DerivedType &type) {
     return element_count(type.lenParameterKind()) > 0;
@@ -69,10 +70,10 @@ __attribute__((noinline)) void reallocate(Descriptor &to, const Descriptor &from
     char *block = allocate_bytes(total_bytes(from));
     copy_elements(block, from);
     to.raw().elem_len = from.ElementBytes();
-    for (int i = 0; i < from.rank(); i++) {
+    each_dimension(from.rank(), [&](int i) INLINED {
         const Dimension &bounds = from.GetDimension(i);
         to.GetDimension(i).SetBounds(bounds.LowerBound(), bounds.UpperBound());
-    }
+    });
     set_contiguous_strides(to);
     free(to.OffsetElement());
     to.set_base_addr(block);
@@ -105,7 +106,7 @@ __attribute__((noinline)) void copy_through_buffer(const Descriptor &to, const D
 
 // The arrays have the same shape and type, and may overlap.
 INLINE void assign_elements(const Descriptor &to, const Descriptor &from) {
-    if (is_contiguous(to) && is_contiguous(from)) {
+    if (to.IsContiguous() && from.IsContiguous()) {
         memmove(to.OffsetElement(), from.OffsetElement(), total_bytes(from));
     } else if (may_overlap(to, from)) {
         copy_through_buffer(to, from);
@@ -140,6 +141,11 @@ INLINE bool try_assign(Descriptor &to, const Descriptor &from) {
 
 extern "C" INLINED void manyhands_assign(Descriptor &to, const Descriptor &from, LOCATION) {
     if (!try_assign(to, from)) FLANG(Assign)(to, from, file, line);
+}
+
+extern "C" INLINED void manyhands_assign_polymorphic(Descriptor &to, const Descriptor &from,
+                                                     LOCATION) {
+    if (!try_assign(to, from)) FLANG(AssignPolymorphic)(to, from, file, line);
 }
 
 // `to` may be uninitialised.

@@ -23,8 +23,16 @@ template <typename Real> bool is_equal_as(const variable &a, const variable &b) 
     return part<Real>(a, 0) == part<Real>(b, 0) && part<Real>(a, 1) == part<Real>(b, 1);
 }
 
+// The shorter of two strings is padded with blanks.
+INLINE bool is_same_text(Line one, Line other) {
+    if (one.element_bytes < other.element_bytes) std::swap(one, other);
+    for (size_t at = 0; at < one.element_bytes; at++) {
+        if (one.start[at] != (at < other.element_bytes ? other.start[at] : ' ')) return false;
+    }
+    return true;
+}
+
 bool is_equal(const variable &a, const variable &b) {
-    // The shorter of two strings is padded with blanks.
     auto at = [](const variable &value, size_t offset) {
         const char *start = static_cast<char *>(value.address);
         return offset < value.element_bytes ? integer_at(start + offset, value.kind) : ' ';
@@ -55,6 +63,11 @@ INLINE void with_comparison(const Descriptor &array, const Descriptor &value, Wo
     case CFI_type_int64_t: return as(wanted.value<int64_t>(0));
     case CFI_type_float: return as(wanted.value<float>(0));
     case CFI_type_double: return as(wanted.value<double>(0));
+    }
+    if (array.raw().type == CFI_type_char && value.raw().type == CFI_type_char) {
+        return work([=](Line line, ptrdiff_t i) INLINED {
+            return is_same_text(line.part(i, i + 1), wanted);
+        });
     }
     variable element = first_element(array), other = first_element(value);
     work([&](Line line, ptrdiff_t i) {

@@ -1,8 +1,9 @@
 // Walks arrays line by line. Flang's own functions compute each element's address from all of its
 // subscripts, and look at its type again.
 //
-// The files that use this are compiled to bitcode. After inlining, ranks and types are constants.
-// They handle the usual cases, and leave the others and all errors to flang's functions.
+// The files that use this are compiled to bitcode, which is linked into each Fortran source before
+// that is optimised. After inlining, ranks and types are constants. They handle the usual cases,
+// and leave the others and all errors to flang's functions.
 #ifndef LINES_H
 #define LINES_H
 #include <cstdlib>
@@ -109,16 +110,6 @@ INLINE size_t total_bytes(const Descriptor &array) {
     return element_count(array) * array.ElementBytes();
 }
 
-INLINE bool is_contiguous(const Descriptor &array) {
-    ptrdiff_t bytes = array.ElementBytes();
-    bool has_gaps = false;
-    each_dimension(array.rank(), [&](int i) INLINED {
-        has_gaps |= extent(array, i) != 1 && array.GetDimension(i).ByteStride() != bytes;
-        bytes *= extent(array, i);
-    });
-    return !has_gaps || bytes == 0;
-}
-
 // Returns the size of all elements.
 INLINE size_t set_contiguous_strides(Descriptor &array) {
     size_t bytes = array.ElementBytes();
@@ -187,7 +178,7 @@ template <bool IS_BACK = false> INLINE void gather(char *block, const Descriptor
 INLINE void scatter(const Descriptor &array, char *block) { gather<true>(block, array); }
 
 INLINE void copy_elements(char *block, const Descriptor &array) {
-    if (!is_contiguous(array)) return gather(block, array);
+    if (!array.IsContiguous()) return gather(block, array);
     memcpy(block, array.OffsetElement(), total_bytes(array));
 }
 #endif

@@ -101,9 +101,9 @@ template <typename Reduction> INLINE void add_line(Reduction &reduction, Line va
 
 template <typename Reduction> INLINE auto reduce(const Descriptor &array, const Descriptor *mask) {
     Reduction reduction;
-    for (size_t number = 0, count = line_count(array, 0); number < count; number++) {
+    each_line(array, [&](size_t number) INLINED {
         add_line(reduction, line_of(&array, 0, number), line_of(mask, 0, number));
-    }
+    });
     return reduction.result();
 }
 
@@ -144,7 +144,7 @@ INLINE bool is_total(int dimension) { return dimension == 0 || dimension == 1; }
 } // namespace
 
 #define TOTAL(name, Reduction, flang_name, kind, Integer)                                          \
-    extern "C" INLINED Integer manyhands_##name##_##kind(const Descriptor &array, LOCATION,     \
+    extern "C" INLINED Integer manyhands_##name##_##kind(const Descriptor &array, LOCATION,        \
                                                          int dimension, const Descriptor *mask) {  \
         if (is_total(dimension) && conforms(mask, array)) {                                        \
             return reduce<Reduction<Integer>>(array, mask);                                        \
@@ -156,7 +156,7 @@ INLINE bool is_total(int dimension) { return dimension == 0 || dimension == 1; }
     TOTAL(name, Reduction, flang_name, 4, int32_t)                                                 \
     TOTAL(name, Reduction, flang_name, 8, int64_t)                                                 \
     extern "C" INLINED void manyhands_##name##_along(Descriptor &result, const Descriptor &array,  \
-                                                     int dimension, LOCATION,                   \
+                                                     int dimension, LOCATION,                      \
                                                      const Descriptor *mask) {                     \
         if (reduce_along<Reduction<int32_t>>(result, array, dimension, mask)) return;              \
         if (reduce_along<Reduction<int64_t>>(result, array, dimension, mask)) return;              \
@@ -170,15 +170,15 @@ BITS(iparity, Iparity, IParity)
 extern "C" INLINED bool manyhands_parity(const Descriptor &mask, LOCATION, int dimension) {
     if (!is_total(dimension)) return FLANG(Parity)(mask, file, line, dimension);
     unsigned trues = 0;
-    for (size_t number = 0, count = line_count(mask, 0); number < count; number++) {
+    each_line(mask, [&](size_t number) INLINED {
         Line flags = line_of(&mask, 0, number);
         for (ptrdiff_t i = 0; i < flags.count; i++) trues += flags.is_true(i);
-    }
+    });
     return trues % 2;
 }
 
 #define NORM(kind, Real)                                                                           \
-    extern "C" Real manyhands_norm2_##kind(const Descriptor &array, LOCATION, int dimension) {  \
+    extern "C" Real manyhands_norm2_##kind(const Descriptor &array, LOCATION, int dimension) {     \
         if (!is_total(dimension)) return FLANG(Norm2_##kind)(array, file, line, dimension);        \
         return reduce<Norm<Real, false>>(array, nullptr);                                          \
     }

@@ -3,7 +3,7 @@
 #include "lines.h"
 
 extern "C" INLINED bool manyhands_is_contiguous(const Descriptor &array) {
-    return is_contiguous(array);
+    return array.IsContiguous();
 }
 
 extern "C" INLINED void manyhands_copy_in(Descriptor &packed, const Descriptor &section,

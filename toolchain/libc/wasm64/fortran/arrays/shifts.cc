@@ -36,7 +36,7 @@ INLINE void shift_lines(Descriptor &result, const Descriptor &source, int along,
                         Visit visit) {
     char *block = allocate_result(result, source.raw().type, source.ElementBytes(), source.rank(),
                                   [&](int i) INLINED { return extent(source, i); });
-    bool is_joined = is_uniform && is_contiguous(source);
+    bool is_joined = is_uniform && source.IsContiguous();
     ptrdiff_t length = extent(source, along), bytes = result.GetDimension(along).ByteStride();
     size_t count = is_joined ? total_bytes(source) / (length * bytes) : line_count(source, along);
     for (size_t number = 0; number < count; number++) {

@@ -5,10 +5,10 @@
 
 static INLINE ptrdiff_t count_true(const Descriptor &mask) {
     ptrdiff_t total = 0;
-    for (size_t number = 0, count = line_count(mask, 0); number < count; number++) {
+    each_line(mask, [&](size_t number) INLINED {
         Line line = line_of(&mask, 0, number);
         for (ptrdiff_t i = 0; i < line.count; i++) total += line.is_true(i);
-    }
+    });
     return total;
 }
 
@@ -52,12 +52,12 @@ extern "C" INLINED void manyhands_pack(Descriptor &result, const Descriptor &sou
     char *next = allocate_result(result, source.raw().type, source.ElementBytes(), 1,
                                  [&](int) { return vector ? rest.count : selected; });
     with_size(source.ElementBytes(), [&](auto bytes) INLINED {
-        for (size_t number = 0, count = line_count(source, 0); number < count; number++) {
+        each_line(source, [&](size_t number) INLINED {
             Line from = line_of(&source, 0, number), flags = line_of(&mask, 0, number);
             for (ptrdiff_t i = 0; i < from.count; i++) {
                 if (flags.is_true(i)) memcpy(next, from.address(i), bytes), next += bytes;
             }
-        }
+        });
         for (ptrdiff_t i = selected; i < rest.count; i++, next += bytes) {
             memcpy(next, rest.address(i), bytes);
         }
@@ -76,12 +76,13 @@ extern "C" INLINED void manyhands_unpack(Descriptor &result, const Descriptor &v
     char *next = allocate_result(result, vector.raw().type, vector.ElementBytes(), mask.rank(),
                                  [&](int i) { return extent(mask, i); });
     with_size(vector.ElementBytes(), [&](auto bytes) INLINED {
-        for (size_t number = 0, used = 0, count = line_count(mask, 0); number < count; number++) {
+        size_t used = 0;
+        each_line(mask, [&](size_t number) INLINED {
             Line flags = line_of(&mask, 0, number), others = line_of(&field, 0, number);
             for (ptrdiff_t i = 0; i < flags.count; i++, next += bytes) {
                 memcpy(next, flags.is_true(i) ? values.address(used++) : others.address(i), bytes);
             }
-        }
+        });
     });
 }
 
@@ -90,7 +91,7 @@ extern "C" void manyhands_reshape(Descriptor &result, const Descriptor &source,
                                   const Descriptor &shape, const Descriptor *pad,
                                   const Descriptor *order, LOCATION) {
     Line extents = line_of(&shape, 0, 0), dimensions = line_of(order, 0, 0);
-    bool is_usual = is_intrinsic(source) && is_contiguous(source) && extents.count <= RANK_MAX &&
+    bool is_usual = is_intrinsic(source) && source.IsContiguous() && extents.count <= RANK_MAX &&
                     dimensions.count == extents.count && extents.element_bytes == 4 &&
                     dimensions.element_bytes == 4;
     size_t elements = 1;
@@ -118,7 +119,7 @@ extern "C" INLINED void manyhands_transfer(Descriptor &result, const Descriptor 
                                            const Descriptor &mold, LOCATION) {
     size_t bytes = total_bytes(source), element_bytes = mold.ElementBytes();
     bool is_array = mold.rank() > 0;
-    if (!is_intrinsic(mold) || element_bytes == 0 || !is_contiguous(source) ||
+    if (!is_intrinsic(mold) || element_bytes == 0 || !source.IsContiguous() ||
         (is_array ? bytes % element_bytes != 0 : bytes < element_bytes)) {
         return FLANG(Transfer)(result, source, mold, file, line);
     }

@@ -4,6 +4,8 @@
 //! three comparisons, on which the next iteration depends. An unordered comparison covers both
 //! cases, so only an element that passes it needs the test for a NaN.
 
+use std::collections::BTreeMap;
+
 use super::module::{Function, Module, definition};
 use crate::llvm::values;
 
@@ -29,9 +31,10 @@ pub(super) fn use_branches(module: &mut Module) {
 /// Returns the number of tests.
 fn replace_tests(function: &mut Function) -> usize {
     let find = |(at, lines)| Some((at + 4, replacement(lines)?));
-    let edits: Vec<_> = function.body.array_windows().enumerate().filter_map(find).collect();
-    let (count, mut edits) = (edits.len(), edits.into_iter().peekable());
-    function.replace(|at, _| edits.next_if(|edit| edit.0 == at).map(|edit| edit.1));
+    let mut edits: BTreeMap<_, _> =
+        function.body.array_windows().enumerate().filter_map(find).collect();
+    let count = edits.len();
+    function.replace(|at, _| edits.remove(&at));
     count
 }
 

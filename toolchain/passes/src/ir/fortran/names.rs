@@ -38,6 +38,7 @@ const REPLACED: &[(&str, &str)] = &[
     ("_FortranAAllocatableDeallocate", "deallocate"),
     ("_FortranAAllocatableSetBounds", "set_bounds"),
     ("_FortranAAssign", "assign"),
+    ("_FortranAAssignPolymorphic", "assign_polymorphic"),
     ("_FortranAAssignTemporary", "assign_temporary"),
     ("_FortranADestroy", "destroy"),
     ("_FortranAMoveAlloc", "move_allocation"),
