@@ -118,7 +118,10 @@ async fn check_slot(slots: SlotProgram, priority: Priority) -> Vec<Finding> {
 /// Checks what the optimising tier needs. `findings` are those of [`examine`].
 pub(crate) fn check_tier(findings: &[Finding]) -> Finding {
     const NAME: &str = "optimising tier";
-    let mut layers = findings.iter().filter(|it| it.name.starts_with(LAYER_PREFIX));
+    let mut layers = findings.iter().filter(|it| it.name.starts_with(LAYER_PREFIX)).peekable();
+    if layers.peek().is_none() {
+        return Finding::fail(NAME, "not checked, because no slot started");
+    }
     match availability(layers.all(Finding::has_passed)).and_then(|()| require_clang()) {
         Ok(clang) => Finding::pass(NAME, format!("on, with {}", clang.display())),
         Err(cause) => Finding::fail(NAME, format!("inactive, because {cause}")),
@@ -145,6 +148,19 @@ async fn check_coordinator(invite: &Invite) -> Finding {
         Err(_elapsed) => {
             let seconds = CONNECT_TIMEOUT.as_secs();
             Finding::fail(COORDINATOR, format!("{endpoint} did not respond within {seconds} s"))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tier_fails_unless_a_slot_has_all_isolation_layers() {
+        let layer = Finding::fail(&format!("{LAYER_PREFIX}seccomp"), "missing");
+        for finding in [Finding::fail("slot", "cannot start"), layer] {
+            assert!(!check_tier(&[finding]).has_passed());
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The worker's connection to one slot process: start-up, handshake, sending and shutdown.
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitStatus;
 use std::time::Duration;
 
@@ -36,7 +36,11 @@ const STDERR_BYTES_MAX: u64 = 2 << 10;
 #[derive(Debug, thiserror::Error)]
 pub enum SlotError {
     /// The process could not be spawned.
-    #[error("cannot start {} to run programs: {}", .program.display(), advice::file(error))]
+    #[error(
+        "cannot start {} to run programs: {}",
+        resolved(program).display(),
+        advice::file(error)
+    )]
     Start {
         /// The slot executable.
         program: PathBuf,
@@ -53,7 +57,10 @@ pub enum SlotError {
         bytes: usize,
     },
     /// The process did not complete the handshake.
-    #[error("the process that runs programs ({}) failed to start: {cause}", .program.display())]
+    #[error(
+        "the process that runs programs ({}) failed to start: {cause}",
+        resolved(program).display()
+    )]
     NotReady {
         /// The slot executable.
         program: PathBuf,
@@ -74,6 +81,11 @@ impl SlotError {
             Self::TooLong { .. } | Self::Pipe(_) => self.to_string(),
         }
     }
+}
+
+/// A worker starts its slots as `/proc/self/exe`, which means nothing to its owner.
+fn resolved(program: &Path) -> PathBuf {
+    program.read_link().unwrap_or_else(|_| program.to_owned())
 }
 
 /// A running slot process and its pipes. Dropping it kills the process.
