@@ -136,7 +136,7 @@ impl fmt::Display for Table {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut groups: Vec<&str> = self.rows.keys().map(|case| group_name(case)).collect();
         groups.dedup();
-        write!(f, "{:<10}{:<10}{:>9}", "guests", "machine", "cases")?;
+        write!(f, "{:<14}{:<10}{:>9}", "guests", "machine", "cases")?;
         for status in Status::ALL {
             write!(f, "{:>12}", status.name())?;
         }
@@ -145,7 +145,7 @@ impl fmt::Display for Table {
             for (column, machine) in self.machines.iter().enumerate() {
                 let title = if column == 0 { group } else { "" };
                 let Counts { cases, by_status, states, equal, differ } = self.counts(group, column);
-                write!(f, "\n{title:<10}{machine:<10}{cases:>9}")?;
+                write!(f, "\n{title:<14}{machine:<10}{cases:>9}")?;
                 for count in by_status {
                     write!(f, "{count:>12}")?;
                 }
