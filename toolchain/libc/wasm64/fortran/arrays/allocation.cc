@@ -1,4 +1,6 @@
 // ALLOCATE, DEALLOCATE, MOVE_ALLOC, and the growing temporary of an array constructor.
+#include <new>
+
 #include "flang-rt/runtime/array-constructor.h"
 #include "flang/Runtime/allocatable.h"
 #include "flang/Runtime/array-constructor-consts.h"
@@ -54,6 +56,12 @@ extern "C" INLINED int manyhands_move_allocation(Descriptor &to, Descriptor &fro
     each_dimension(to.rank(), [&](int i) INLINED { to.GetDimension(i) = from.GetDimension(i); });
     from.set_base_addr(nullptr);
     return 0;
+}
+
+extern "C" INLINED void manyhands_start_constructor(void *vector, Descriptor &to,
+                                                    bool takes_lengths, LOCATION) {
+    ptrdiff_t capacity = to.IsAllocated() ? extent(to, 0) : 0;
+    new (vector) ArrayConstructorVector(to, 0, capacity, file, line, takes_lengths);
 }
 
 // Makes room for `count` further elements, and returns their address. The vector's extent is the

@@ -65,10 +65,15 @@ void assign_flat(char *to, const char *from, const DerivedType &type) {
     });
 }
 
+__attribute__((noinline)) void pack_into(char *block, const Descriptor &array) {
+    gather(block, array);
+}
+
 // `from` may be a part of `to`.
-__attribute__((noinline)) void reallocate(Descriptor &to, const Descriptor &from) {
+INLINE void reallocate(Descriptor &to, const Descriptor &from) {
     char *block = allocate_bytes(total_bytes(from));
-    copy_elements(block, from);
+    if (from.IsContiguous()) memcpy(block, from.OffsetElement(), total_bytes(from));
+    else pack_into(block, from);
     to.raw().elem_len = from.ElementBytes();
     each_dimension(from.rank(), [&](int i) INLINED {
         const Dimension &bounds = from.GetDimension(i);
@@ -99,7 +104,7 @@ __attribute__((noinline)) void copy_through_buffer(const Descriptor &to, const D
     alignas(16) char buffer[256];
     size_t bytes = total_bytes(from);
     char *block = bytes <= sizeof buffer ? buffer : allocate_bytes(bytes);
-    gather(block, from);
+    pack_into(block, from);
     scatter(to, block);
     if (block != buffer) free(block);
 }

@@ -120,9 +120,13 @@ INLINE size_t set_contiguous_strides(Descriptor &array) {
     return bytes;
 }
 
+[[noreturn, gnu::noinline]] inline void fail_to_allocate(size_t bytes) {
+    Terminator().Crash("no memory is left for an array of %zu bytes", bytes);
+}
+
 INLINE char *allocate_bytes(size_t bytes) {
     void *block = malloc(bytes ?: 1);
-    if (block == nullptr) Terminator().Crash("no memory is left for an array of %zu bytes", bytes);
+    if (block == nullptr) fail_to_allocate(bytes);
     return static_cast<char *>(block);
 }
 

@@ -44,23 +44,24 @@ extern "C" INLINED void manyhands_spread(Descriptor &result, const Descriptor &s
 extern "C" INLINED void manyhands_pack(Descriptor &result, const Descriptor &source,
                                        const Descriptor &mask, const Descriptor *vector, LOCATION) {
     bool is_usual = is_intrinsic(source) && has_same_shape(source, mask);
-    ptrdiff_t selected = is_usual ? count_true(mask) : 0;
     Line rest = line_of(vector, 0, 0);
+    bool is_counted = is_usual && size_t(rest.count) < element_count(source);
+    ptrdiff_t selected = is_counted ? count_true(mask) : 0;
     if (!is_usual || (vector && (rest.count < selected || !has_same_type(source, *vector)))) {
         return FLANG(Pack)(result, source, mask, vector, file, line);
     }
-    char *next = allocate_result(result, source.raw().type, source.ElementBytes(), 1,
-                                 [&](int) { return vector ? rest.count : selected; });
+    char *block = allocate_result(result, source.raw().type, source.ElementBytes(), 1,
+                                  [&](int) { return vector ? rest.count : selected; });
     with_size(source.ElementBytes(), [&](auto bytes) INLINED {
+        ptrdiff_t used = 0;
         each_line(source, [&](size_t number) INLINED {
             Line from = line_of(&source, 0, number), flags = line_of(&mask, 0, number);
             for (ptrdiff_t i = 0; i < from.count; i++) {
-                if (flags.is_true(i)) memcpy(next, from.address(i), bytes), next += bytes;
+                if (flags.is_true(i)) memcpy(block + used++ * bytes, from.address(i), bytes);
             }
         });
-        for (ptrdiff_t i = selected; i < rest.count; i++, next += bytes) {
-            memcpy(next, rest.address(i), bytes);
-        }
+        if (vector == nullptr) return;
+        copy_line(line_of(&result, 0, 0).part(used, rest.count), rest.part(used, rest.count));
     });
 }
 
@@ -76,11 +77,13 @@ extern "C" INLINED void manyhands_unpack(Descriptor &result, const Descriptor &v
     char *next = allocate_result(result, vector.raw().type, vector.ElementBytes(), mask.rank(),
                                  [&](int i) { return extent(mask, i); });
     with_size(vector.ElementBytes(), [&](auto bytes) INLINED {
-        size_t used = 0;
+        char *value = values.start;
         each_line(mask, [&](size_t number) INLINED {
             Line flags = line_of(&mask, 0, number), others = line_of(&field, 0, number);
             for (ptrdiff_t i = 0; i < flags.count; i++, next += bytes) {
-                memcpy(next, flags.is_true(i) ? values.address(used++) : others.address(i), bytes);
+                bool is_taken = flags.is_true(i);
+                memcpy(next, is_taken ? value : others.address(i), bytes);
+                value += is_taken ? values.stride : 0;
             }
         });
     });

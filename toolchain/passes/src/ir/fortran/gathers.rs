@@ -96,14 +96,16 @@ fn mostly_gathers(lines: &[String]) -> bool {
     gathers > 0 && operations <= OPERATIONS_PER_GATHER * gathers
 }
 
-/// Counts the stores to array elements in an `IF` without an `ELSE`.
+/// Counts the stores to array elements in an `IF` of which one branch is empty.
 fn conditional_stores(lines: &[String]) -> usize {
-    let (mut skips_to, mut element, mut in_block, mut total) = (None, None, 0, 0);
+    let (mut condition, mut element, mut in_block, mut total) = ("", None, 0, 0);
     for (result, operation) in lines.iter().map(|it| definition(it)) {
         if operation.starts_with("br i1 ") {
-            (skips_to, in_block) = (values(operation).last(), 0);
+            (condition, in_block) = (operation, 0);
         } else if operation.starts_with("br label ") {
-            total += if values(operation).next() == skips_to.take() { in_block } else { 0 };
+            let next = values(operation).next();
+            let is_skipped = values(std::mem::take(&mut condition)).any(|it| Some(it) == next);
+            total += if is_skipped { in_block } else { 0 };
         } else if operation.starts_with("getelementptr ") {
             element = Some(result);
         } else if operation.starts_with("store ") {

@@ -227,7 +227,7 @@ impl<'a> Product<'a> {
         let copied: Vec<&str> =
             counters.clone().chain(self.addressing.iter().map(|it| definition(it).0)).collect();
         let copy = |text: &str, point: usize| {
-            let is_copied = |name: &str| copied.iter().any(|it| it[1..] == *name);
+            let is_copied = |name: &str| copied.iter().any(|it| it.get(1..) == Some(name));
             rename(text, '%', |name| is_copied(name).then(|| format!("{name}.at{point}")))
         };
         let mut lines = Vec::new();

@@ -41,6 +41,7 @@ const REPLACED: &[(&str, &str)] = &[
     ("_FortranAAssignPolymorphic", "assign_polymorphic"),
     ("_FortranAAssignTemporary", "assign_temporary"),
     ("_FortranADestroy", "destroy"),
+    ("_FortranAInitArrayConstructorVector", "start_constructor"),
     ("_FortranAMoveAlloc", "move_allocation"),
     ("_FortranAPushArrayConstructorSimpleScalar", "append_scalar"),
     ("_FortranAPushArrayConstructorValue", "append"),

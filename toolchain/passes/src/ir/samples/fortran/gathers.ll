@@ -102,6 +102,25 @@ latch:
 end:
   ret void
 }
+define void @elsewhere(ptr %a, i1 %is_set, i64 %n) {
+entry:
+  br label %loop
+loop:
+  %counter = phi i64 [ 0, %entry ], [ %next, %latch ]
+  %continues = icmp slt i64 %counter, %n
+  br i1 %continues, label %body, label %end
+body:
+  br i1 %is_set, label %latch, label %set
+set:
+  %address = getelementptr double, ptr %a, i64 %counter
+  store double 0.0, ptr %address, align 8
+  br label %latch
+latch:
+  %next = add i64 %counter, 1
+  br label %loop
+end:
+  ret void
+}
 ; becomes
 target triple = "wasm64-unknown-wasip1"
 target datalayout = "e-m:e-p:64:64-p10:8:8-p20:8:8-i64:64-i128:128-n32:64-S128-ni:1:10:20"
@@ -201,6 +220,25 @@ define void @where(ptr %a, i1 zeroext %is_set, i64 %n) null_pointer_is_valid "ta
   br i1 %continues, label %body, label %end
   body:
   br i1 %is_set, label %set, label %latch
+  set:
+  %address = getelementptr double, ptr %a, i64 %counter
+  store double 0.0, ptr %address, align 8
+  br label %latch
+  latch:
+  %next = add i64 %counter, 1
+  br label %loop, !llvm.loop !1000000000
+  end:
+  ret void
+}
+define void @elsewhere(ptr %a, i1 zeroext %is_set, i64 %n) null_pointer_is_valid "target-features"="+atomics,+exception-handling,+simd128" {
+  entry:
+  br label %loop
+  loop:
+  %counter = phi i64 [ 0, %entry ], [ %next, %latch ]
+  %continues = icmp slt i64 %counter, %n
+  br i1 %continues, label %body, label %end
+  body:
+  br i1 %is_set, label %latch, label %set
   set:
   %address = getelementptr double, ptr %a, i64 %counter
   store double 0.0, ptr %address, align 8
