@@ -204,6 +204,7 @@ contains
     type(nested) :: outer, copy
     type(point), allocatable :: points(:)
     class(*), allocatable :: anything
+    integer, allocatable :: number
     class(point), allocatable :: shapes(:)
 
     one = numbered(3)
@@ -227,6 +228,10 @@ contains
     anything = point(5, 6); call show(anything)
     anything = 7; call show(anything)
     anything = 8; call show(anything)
+    deallocate (anything); allocate (real :: anything); number = 9
+    call move_alloc(number, anything); call show(anything)
+    deallocate (anything); allocate (anything, source='ab'); anything = 'xyz'; call show(anything)
+    deallocate (anything); allocate (real :: anything); anything = 10; call show(anything)
     shapes = points; print *, shapes%k
     shapes = points(:2); print *, shapes%k
     shapes = [labelled(1, 2, 3), labelled(4, 5, 6)]; print *, same_type_as(shapes, points), shapes%k
@@ -240,6 +245,7 @@ contains
     type is (series); print *, anything%values, anything%name
     type is (point); print *, anything
     type is (integer); print *, anything
+    type is (character(*)); print *, anything
     end select
   end subroutine
 end program

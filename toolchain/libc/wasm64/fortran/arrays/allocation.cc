@@ -48,7 +48,8 @@ extern "C" int manyhands_deallocate(Descriptor &array, STATUS) {
 
 extern "C" INLINED int manyhands_move_allocation(Descriptor &to, Descriptor &from,
                                                  const typeInfo::DerivedType *type, STATUS) {
-    if (!is_intrinsic(to) || !is_intrinsic(from) || to.OffsetElement() == from.OffsetElement()) {
+    bool is_usual = is_intrinsic(to) && is_intrinsic(from) && to.raw().type == from.raw().type;
+    if (!is_usual || to.OffsetElement() == from.OffsetElement()) {
         return FLANG(MoveAlloc)(to, from, type, has_status, message, file, line);
     }
     if (to.IsAllocated()) free(to.OffsetElement());

@@ -87,7 +87,7 @@ INLINE Line line_of(const Descriptor *array, int along, size_t number) {
     return result;
 }
 
-// Whether the type is neither derived nor polymorphic.
+// Whether the descriptor has no derived type. It may still be that of a CLASS(*) variable.
 INLINE bool is_intrinsic(const Descriptor &array) { return array.raw().extra == 0; }
 
 INLINE bool has_same_type(const Descriptor &one, const Descriptor &other) {
