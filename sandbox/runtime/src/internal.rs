@@ -3,6 +3,8 @@
 //! It gives the usual terms to released names that cannot be changed.
 
 #[cfg(not(target_family = "wasm"))]
+pub mod caches;
+#[cfg(not(target_family = "wasm"))]
 pub mod tier;
 
 use crate::diagnostics::Diagnostics;

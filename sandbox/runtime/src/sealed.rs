@@ -31,14 +31,6 @@ pub fn write(path: &Path, parts: &[&[u8]]) -> io::Result<()> {
     path.parent().map_or(Ok(()), disk::sync_folder)
 }
 
-/// The content of a sealed file's `bytes`, if their hash matches.
-#[doc(hidden)]
-#[must_use]
-pub fn content(bytes: &[u8]) -> Option<&[u8]> {
-    let (content, hash) = bytes.split_last_chunk::<HASH_BYTES>()?;
-    (blake3::hash(content) == *hash).then_some(content)
-}
-
 /// Whether the trailing hash matches the file's content.
 pub(crate) fn is_intact(file: &mut File) -> io::Result<bool> {
     let content_bytes = file.metadata()?.len().checked_sub(HASH_BYTES as u64);

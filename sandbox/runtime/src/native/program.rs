@@ -89,25 +89,6 @@ impl Sandbox {
         })
     }
 
-    /// Like [`Self::load`], for a `digest` that this machine has got from [`prepare`]. The module
-    /// is not prepared again.
-    ///
-    /// # Errors
-    /// [`HostErrorKind::Module`] if the bytes are unreadable, or do not match the digest.
-    #[doc(hidden)]
-    pub fn load_prepared(
-        &self,
-        digest: &[u8; 32],
-        read: impl FnOnce() -> io::Result<Vec<u8>>,
-    ) -> Result<Program, HostError> {
-        if let Some(module) = self.cached(digest) {
-            return self.link(*digest, &module);
-        }
-        let bytes = read().map_err(module_error)?;
-        verify(digest, &bytes)?;
-        self.link(*digest, &self.compile(digest, bytes)?)
-    }
-
     pub(crate) fn cached(&self, digest: &[u8; 32]) -> Option<Module> {
         self.cache.as_ref()?.get(&self.engine, digest)
     }

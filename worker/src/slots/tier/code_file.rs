@@ -8,6 +8,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use manyhands_sandbox::internal::caches::sealed_content;
 use manyhands_sandbox::{eviction, sealed};
 
 /// The file's path in the cache `folder`. Each release has its own.
@@ -33,7 +34,7 @@ pub(crate) fn read(path: &Path) -> io::Result<(BTreeSet<u32>, Vec<u8>)> {
 }
 
 fn parse(bytes: &[u8]) -> Option<(BTreeSet<u32>, Vec<u8>)> {
-    let (count, rest) = sealed::content(bytes)?.split_first_chunk()?;
+    let (count, rest) = sealed_content(bytes)?.split_first_chunk()?;
     let (functions, object) = rest.split_at_checked(4 * u32::from_le_bytes(*count) as usize)?;
     let functions = functions.as_chunks().0.iter().map(|index| u32::from_le_bytes(*index));
     Some((functions.collect(), object.to_vec()))
