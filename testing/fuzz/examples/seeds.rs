@@ -430,6 +430,8 @@ fn compiler() -> Result<(), Failure> {
 declare i32 @h(...)
 ";
     write("compiler", "ir", ir.as_bytes())?;
+    let matmul = include_str!("../../../toolchain/passes/src/ir/samples/fortran/matmul.ll");
+    write("compiler", "matmul", matmul.split("; becomes").next().unwrap_or_default().as_bytes())?;
     let source = r#"Rung<(Phase)8> a; asm("cpuid" : "=a"(a) : "0"(1));
 asm("minps %1, %0" : "+x"(a) : "x"(b));
 a.c:1:6: note: integer value 8 is outside the valid range of values [0, 1]
