@@ -26,11 +26,7 @@ cleanup() {
 }
 trap cleanup EXIT
 
-# Nine free ports.
-read -ra ports < <(python3 -c '
-import socket
-sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(9)]
-print(*(it.getsockname()[1] for it in sockets))')
+read -ra ports < <(python3 deploy/cluster/free_ports.py 9)
 
 # PostgreSQL, with a password and TLS. It refuses to run as root.
 password=db-$(openssl rand -hex 12)

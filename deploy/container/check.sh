@@ -31,10 +31,7 @@ in_root --setenv TARGETARCH "$(dpkg --print-architecture)" sh -c "$steps" >"$wor
     { cat "$work/log"; exit 1; }
 
 # HAProxy puts TLS in front of the S3 server.
-read -r s3_port port < <(python3 -c '
-import socket
-sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(2)]
-print(*(it.getsockname()[1] for it in sockets))')
+read -r s3_port port < <(python3 deploy/cluster/free_ports.py 2)
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=localhost \
     -addext subjectAltName=DNS:localhost -addext basicConstraints=CA:FALSE \
     -keyout "$work/s3.crt.key" -out "$work/s3.crt" 2>/dev/null

@@ -40,9 +40,11 @@ class Lab:
         self.program, self.image = os.environ["MANYHANDS"], image and IMAGES / image
         self.folder = tempfile.TemporaryDirectory(prefix="manyhands-lab-", dir=fast_folder())
         self.profile, self.data, self.children = self.path("scientist"), self.path("grid"), {}
-        with socket.socket() as listener:
-            listener.bind(("127.0.0.1", 0))
-            self.address = f"127.0.0.1:{listener.getsockname()[1]}"
+        # Linux assigns a bound port to no other socket, but lets a server listen on it.
+        self.reservation = socket.socket()
+        self.reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        self.reservation.bind(("127.0.0.1", 0))
+        self.address = f"127.0.0.1:{self.reservation.getsockname()[1]}"
 
     def path(self, name):
         return os.path.join(self.folder.name, name)
@@ -65,6 +67,7 @@ class Lab:
     def __exit__(self, *error):
         for child in reversed(self.children.values()):
             child.stop()
+        self.reservation.close()
         self.folder.cleanup()
 
     def start(self, name):

@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::Write as _;
-use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Output;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use serde_json::Value;
-use socket2::{Domain, Socket, Type};
+use socket2::Socket;
 use tempfile::TempDir;
 
 use crate::process::{Environment, Process, TIMEOUT, run, stderr, stdout};
@@ -146,13 +145,9 @@ impl Grid {
         self.reserve_port();
     }
 
-    /// Linux assigns a bound port to no other socket, but lets a server listen on it.
     fn reserve_port(&mut self) {
         if cfg!(target_os = "linux") {
-            let address = SocketAddr::from(([127, 0, 0, 1], self.port.parse().expect("a port")));
-            let socket = Socket::new(Domain::IPV4, Type::STREAM, None).expect("a socket");
-            socket.set_reuse_address(true).expect("the option is set");
-            self.reservation = socket.bind(&address.into()).is_ok().then_some(socket);
+            self.reservation = crate::http::reserve_port(self.port.parse().expect("a port")).ok();
         }
     }
 

@@ -1,9 +1,10 @@
 //! A minimal HTTP client for a worker's web page.
 
 use std::io::{Read as _, Write as _};
-use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpStream};
 
 use serde_json::Value;
+use socket2::{Domain, Socket, Type};
 
 use crate::process::TIMEOUT;
 
@@ -83,7 +84,21 @@ impl Response {
     }
 }
 
-/// An address whose port was free a moment ago.
+/// Binds a port on loopback without listening. Linux then assigns it to no other socket, but lets
+/// a server listen on it.
+pub(crate) fn reserve_port(port: u16) -> std::io::Result<Socket> {
+    let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
+    socket.set_reuse_address(true)?;
+    socket.bind(&SocketAddr::from(([127, 0, 0, 1], port)).into())?;
+    Ok(socket)
+}
+
+/// An address for a server. On Linux its port stays reserved until the tests end.
 pub fn free_address() -> SocketAddr {
-    TcpListener::bind("127.0.0.1:0").and_then(|it| it.local_addr()).expect("a free port")
+    let socket = reserve_port(0).expect("a free port");
+    let address = socket.local_addr().ok().and_then(|it| it.as_socket()).expect("its address");
+    if cfg!(target_os = "linux") {
+        std::mem::forget(socket);
+    }
+    address
 }

@@ -3,7 +3,7 @@
 import { spawn } from "node:child_process";
 import { on, once } from "node:events";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { connect, createServer } from "node:net";
+import { BoundSocket, connect } from "node:net";
 import { tmpdir } from "node:os";
 import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
@@ -14,14 +14,6 @@ const { MANYHANDS, REPOSITORY, WORKER = MANYHANDS } = process.env;
 
 /** A worker that is stopped does not wait long for its unit, which may be endless. */
 const WORKER_SETTINGS = 'priority = "inherited"\nlan = false\ndrain_grace = "1 s"';
-
-async function freePort() {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address();
-  await once(server.close(), "close");
-  return port;
-}
 
 async function isListening(port) {
   const socket = connect(port, "127.0.0.1");
@@ -38,9 +30,11 @@ function spawnOwned(program, args, options) {
 
 /** Starts a program, and waits for its first line. */
 async function start(program, ...args) {
-  const child = spawnOwned(program, args, { stdio: ["ignore", "pipe", "ignore"] });
-  const [first] = await Promise.race([once(child.stdout, "data"), once(child, "exit")]);
-  if (!Buffer.isBuffer(first)) throw new Error(`${args[0]} has exited with status ${first}`);
+  const child = spawnOwned(program, args, { stdio: ["ignore", "pipe", "pipe"] });
+  let log = "";
+  child.stderr.on("data", (chunk) => (log = `${log}${chunk}`.slice(-2000)));
+  const [first] = await Promise.race([once(child.stdout, "data"), once(child, "close")]);
+  if (!Buffer.isBuffer(first)) throw new Error(`${args[0]} exited with status ${first}:\n${log}`);
   return child;
 }
 
@@ -58,6 +52,7 @@ export class Grid {
   joined = new Map();
   /** Ends the commands of a test that has timed out. */
   #stopping = new AbortController();
+  #reservations = [];
 
   /**
    * `runtime` is a key of `RUNTIMES`, `data` is a coordinator's data folder to start from, and
@@ -69,15 +64,22 @@ export class Grid {
       cpSync(data, `${grid.folder}/data`, { recursive: true });
       await execute("chmod", ["-R", "go=", grid.folder]);
     }
-    const port = await freePort();
+    const port = grid.#reservePort();
     if (runtime !== "committed") grid.proxy = await RuntimeProxy.start(port, RUNTIMES[runtime]);
     grid.site = grid.proxy?.address ?? `http://127.0.0.1:${port}`;
-    grid.listen = `127.0.0.1:${await freePort()}`;
+    grid.listen = `127.0.0.1:${grid.#reservePort()}`;
     grid.write("grid.toml", `drain = "1 s"\n[site]\nlisten = "127.0.0.1:${port}"\nname = "Primes"
       browsers = "${browsers}"\n${grid.proxy ? `address = "${grid.site}"` : ""}`);
     await grid.restart();
     await grid.run("join", await grid.invite("scientist"), "--name", "<b>Number theory</b>");
     return grid;
+  }
+
+  /** Linux assigns a bound port to no other socket, but lets a server listen on it. */
+  #reservePort() {
+    const socket = new BoundSocket({ host: "127.0.0.1", port: 0 });
+    this.#reservations.push(socket);
+    return socket.address().port;
   }
 
   /** Kills the coordinator if it is running, and starts it again. */
@@ -93,7 +95,7 @@ export class Grid {
    * grid must have the committed runtime.
    */
   async addNginx() {
-    const [inner, port] = [new URL(this.site).host, await freePort()];
+    const [inner, port] = [new URL(this.site).host, this.#reservePort()];
     this.site = `https://127.0.0.1:${port}`;
     const settings = readFileSync(`${this.folder}/grid.toml`);
     this.write("grid.toml", `${settings}\naddress = "${this.site}"`);
@@ -200,6 +202,7 @@ export class Grid {
     await stop(this.nginx, "SIGTERM");
     await Promise.all([this.worker, ...this.joined.values()].map((it) => stop(it, "SIGTERM")));
     await this.stopCoordinator();
+    for (const socket of this.#reservations) socket.close();
     rmSync(this.folder, { recursive: true });
   }
 }
