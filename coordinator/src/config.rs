@@ -56,6 +56,8 @@ pub struct Config {
     pub open_enrolment: bool,
     /// Whether hosts may use the optimising tier, if their owners have turned it on.
     pub optimising_tier: bool,
+    /// If the project has ended: the message for its volunteers, whose workers then stop asking.
+    pub ended: Option<String>,
     /// What applies to a job unless its file says otherwise.
     pub jobs: JobDefaults,
     /// Networks whose hosts vote independently, even if they share a public address block.
@@ -329,6 +331,7 @@ fn apply_defaults(raw: RawConfig) -> Config {
         monitor: raw.monitor,
         record: raw.record,
         open_enrolment: raw.open_enrolment.unwrap_or(false),
+        ended: raw.ended.clone(),
         optimising_tier: raw.optimising_tier.unwrap_or(true),
         jobs: JobDefaults { confidential: raw.confidential.unwrap_or(false) },
         own_networks: raw.own_networks,

@@ -41,12 +41,14 @@ pub use crate::job::native::{
 };
 pub use crate::job::restrictions::{HostChoice, RestrictionError, RestrictionKeys, Restrictions};
 pub use crate::job::withdrawal::Withdrawals;
+pub use crate::schedule::share::preemption::{Interruptions, SLICE_MIN, TimeUsed, time_slice};
 pub use crate::store::Voucher as Contributor;
 pub use crate::trust::Reached as AchievedBound;
 pub use crate::trust::job_stats::Test as CheckKind;
 pub use crate::unit::dispute::UnderWay as ActiveDispute;
 pub use crate::unit::logs::{LOG_TAIL_BYTES, Logs};
 pub use crate::worker::cores::CoreTable;
+pub use crate::worker::governor::sensor_text::{SensorTextError, parse_sensor_text};
 
 // Variants with fields. An alias works in patterns too.
 

@@ -28,9 +28,9 @@ pub use self::error::CacheError;
 pub(crate) use self::error::is_transient;
 pub(crate) use self::files::blocking;
 pub(crate) use self::pieces::Origin;
-pub(crate) use self::shared::Pin;
+pub(crate) use self::shared::{Pin, Quotas};
 pub(crate) use self::store::Cache;
-pub(crate) use self::upload::{UploadError, upload};
+pub(crate) use self::upload::{UploadError, Urgency, upload};
 
 #[cfg(test)]
 mod tests;

@@ -1,6 +1,7 @@
 //! The worker's settings: [`RawConfig`] as parsed from the file, and [`Config`] after validation.
 
 mod bounds;
+mod disk;
 mod error;
 pub(crate) mod form;
 pub(crate) mod native;

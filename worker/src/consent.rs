@@ -22,8 +22,12 @@ pub use {ConsentMethod as How, ConsentState as Standing};
 use crate::data_folder::{self, DataFolder, DataFolderError};
 use crate::internal::CorruptConsentFile;
 
+/// The version of the consent text. Raise it when the text's meaning changes. Volunteers are then
+/// asked again, and their workers stop until they answer.
+pub(crate) const VERSION: u32 = 2;
+
 /// The file's name in the data folder.
-const FILE: &str = "consent.jsonl";
+pub(crate) const FILE: &str = "consent.jsonl";
 /// The same for consent to native jobs, which has its own text.
 pub(crate) const NATIVE_FILE: &str = "native-consent.jsonl";
 
@@ -144,6 +148,10 @@ impl Consents {
         let records =
             parse(&text).map_err(|(line, reason)| CorruptConsentFile { path, line, reason })?;
         Ok(Self { root: root.to_owned(), file, records })
+    }
+
+    pub(crate) fn root(&self) -> &Path {
+        &self.root
     }
 
     /// The path of the consent file.

@@ -33,7 +33,7 @@ pub fn allow_remote(folder: &Path, is_allowed: bool) {
 /// A worker's current state, as published to the process that runs it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Status {
-    /// The projects' coordinators, in the order of the settings.
+    /// The projects' coordinators: those of the settings in their order, and then any others.
     pub coordinators: Vec<CoordinatorStatus>,
     /// The replica in each slot, if any.
     pub slots: Vec<Option<Running>>,
@@ -60,6 +60,12 @@ pub struct CoordinatorStatus {
     pub refused: Option<String>,
     /// Any other reason why the worker is not connected.
     pub away: Option<String>,
+    /// The project's name for display.
+    pub name: String,
+    /// Whether the machine works for the project.
+    pub state: snapshot::ProjectState,
+    /// The operator's message, if the project has ended.
+    pub farewell: Option<String>,
 }
 
 /// The governor's current decision.

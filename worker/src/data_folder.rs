@@ -7,6 +7,7 @@
 //! consent.jsonl  the append-only consent records
 //! native-consent.jsonl
 //!                the same for native jobs
+//! projects.json  the list of projects; see `project_list`
 //! spool.db       leases, unacknowledged reports, newest checkpoints
 //! coordinators   the project's signed list of coordinator addresses
 //! blobs/         downloaded and computed blobs, by digest
@@ -15,7 +16,7 @@
 //! native-jobs/   unpacked images, and the scratch folders of native units
 //! peers          the address book of peers
 //! control        the control socket (Windows uses a named pipe instead)
-//! diary, budget, wish, availability, credit, ahead, joined-address
+//! diary, budget, wish, availability, credit, ahead, joined-address, programs
 //!                file names of statistics and the owner's last command; see `state_files`
 //! projects/KEY/  the key, spool, cache, peers and credit of each additional project
 //! page-token     the secret part of the web page's URL
@@ -23,10 +24,11 @@
 //! settings.toml  the settings that the web page edits, unless another file was given
 //! ```
 
-use std::fs::{File, OpenOptions, TryLockError};
+use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
 
+use manyhands_image::remove_tree;
 use manyhands_os::{advice, disk};
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::invite::Invite;
@@ -99,27 +101,6 @@ impl DataFolder {
         &self.root
     }
 
-    /// The folder of the first project that was joined, which is the root itself.
-    pub(crate) fn root_project(&self) -> ProjectFolder {
-        ProjectFolder { root: self.root.clone() }
-    }
-
-    /// The folder of an additional project, which is created if necessary.
-    pub(crate) fn open_project(&self, project: &Invite) -> Result<ProjectFolder, DataFolderError> {
-        let root = self.project_path(project);
-        create_private(&root)?;
-        Ok(ProjectFolder { root })
-    }
-
-    /// Whether the project has a folder under `projects/`.
-    pub(crate) fn has_project(&self, project: &Invite) -> bool {
-        self.project_path(project).exists()
-    }
-
-    fn project_path(&self, project: &Invite) -> PathBuf {
-        self.root.join(PROJECTS).join(folder_name(project))
-    }
-
     pub(crate) fn slots(&self) -> PathBuf {
         self.root.join("slots")
     }
@@ -145,6 +126,16 @@ impl DataFolder {
 }
 
 impl ProjectFolder {
+    /// The folder of the first project that was joined, which is the data folder `root` itself.
+    pub(crate) fn first(root: &Path) -> Self {
+        Self { root: root.to_owned() }
+    }
+
+    /// The folder of any other project. It may not exist yet.
+    pub(crate) fn additional(root: &Path, project: &Invite) -> Self {
+        Self { root: root.join(PROJECTS).join(folder_name(project)) }
+    }
+
     pub(crate) fn root(&self) -> &Path {
         &self.root
     }
@@ -163,10 +154,10 @@ impl ProjectFolder {
         for name in ["spool.db", "spool.db-wal", "spool.db-shm"] {
             let path = self.root.join(name);
             if path.exists() {
-                std::fs::remove_file(&path).map_err(unusable(&path))?;
+                fs::remove_file(&path).map_err(unusable(&path))?;
             }
         }
-        std::fs::rename(self.key(), self.copied_key()).map_err(unusable(&self.key()))
+        fs::rename(self.key(), self.copied_key()).map_err(unusable(&self.key()))
     }
 
     pub(crate) fn spool(&self) -> PathBuf {
@@ -195,7 +186,7 @@ pub(crate) fn project_folders(root: &Path) -> io::Result<Vec<ProjectFolder>> {
     };
     let projects =
         entries.iter().filter(|it| it.file_name().to_str().is_some_and(is_project_folder));
-    let mut others: Vec<PathBuf> = projects.map(std::fs::DirEntry::path).collect();
+    let mut others: Vec<PathBuf> = projects.map(fs::DirEntry::path).collect();
     others.sort();
     Ok([root.to_owned()].into_iter().chain(others).map(|root| ProjectFolder { root }).collect())
 }
@@ -212,8 +203,36 @@ fn folder_name(project: &Invite) -> String {
 }
 
 /// Whether [`folder_name`] can return `name`.
-pub(crate) fn is_project_folder(name: &str) -> bool {
+fn is_project_folder(name: &str) -> bool {
     name == "plain" || name.parse::<PublicKey>().is_ok()
+}
+
+/// Removes the worker's entry `name` at `path`. The data folder may be a user's home folder, so
+/// within a subfolder only entries that follow the worker's naming are removed.
+pub(crate) fn remove_worker_files(path: &Path, name: &str) -> io::Result<()> {
+    if !path.symlink_metadata().is_ok_and(|metadata| metadata.is_dir()) || name == "control" {
+        return disk::remove(path);
+    }
+    let is_worker_entry = |entry: &str| match name {
+        "projects" => is_project_folder(entry),
+        "native-jobs" => ["runner", "images"].contains(&entry),
+        "slots" => entry.parse::<u16>().is_ok(),
+        "blobs" => ["whole", "partial", "pieces", "outboard", "new"].contains(&entry),
+        "modules" => is_program_file(entry),
+        _ => false,
+    };
+    for entry in disk::entries(path)? {
+        if entry.file_name().and_then(|name| name.to_str()).is_some_and(is_worker_entry) {
+            if name == "native-jobs" { remove_tree(&entry) } else { disk::remove(&entry) }?;
+        }
+    }
+    if disk::entries(path)?.is_empty() { fs::remove_dir(path) } else { Ok(()) }
+}
+
+/// Whether a worker gives this name to a file in `modules/`.
+pub(crate) fn is_program_file(name: &str) -> bool {
+    let is_hex = |text: &str| text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    name.starts_with(".tmp") || name.get(..32).is_some_and(is_hex)
 }
 
 /// Creates a folder that only its owner can access, unless it exists.
@@ -249,7 +268,7 @@ mod tests {
     fn regular_file_is_rejected() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("file");
-        std::fs::write(&path, "").unwrap();
+        fs::write(&path, "").unwrap();
         assert!(matches!(DataFolder::open(&path), Err(DataFolderError::Unusable { .. })));
     }
 }

@@ -43,8 +43,8 @@ pub enum WorkerError {
     },
     /// The data folder holds leases and reports for a different coordinator.
     #[error(
-        "the data folder belongs to coordinator {theirs}, but the invite is for {ours}: use a \
-         different data folder, or pass `--join` once for each coordinator to compute for both"
+        "a project's folder belongs to coordinator {theirs}, but the invite is for {ours}: use a \
+         different data folder"
     )]
     OtherCoordinator {
         /// The coordinator that the data folder belongs to.
@@ -52,6 +52,9 @@ pub enum WorkerError {
         /// The coordinator that the invite names.
         ours: String,
     },
+    /// The list of projects is unusable.
+    #[error("{0}")]
+    Projects(String),
     /// Another machine uses a copy of this data folder. Holds the project's index in the settings.
     #[error("another machine is using a copy of this data folder, so this worker needs a new key")]
     Copied(usize),

@@ -5,6 +5,7 @@
 use std::path::Path;
 
 use manyhands_proto::identity::PublicKey;
+use manyhands_proto::invite::Invite;
 use manyhands_sandbox::GuestEnvironment;
 
 use crate::config::{RawConfig, RawProject};
@@ -14,6 +15,7 @@ use crate::control::{CoordinatorStatus, GovernorStatus, Status};
 use crate::doctor::{Finding, SlotFacts};
 use crate::isolation::{AllowedPaths, IsolationLayer};
 use crate::peers::PeerView;
+use crate::personal_data::{DataError, DataExport, Folder, HostIdentity};
 use crate::slots::{RunSpec, SlotCommand, SlotProgram};
 
 pub use crate::config::native::{NativeSettings, RawNative};
@@ -21,12 +23,58 @@ pub use crate::consent::ConsentError::Home as ConsentFolderError;
 pub use crate::consent::ConsentError::Spoilt as CorruptConsentFile;
 pub use crate::control::Request::Wish as CommandRequest;
 pub use crate::error::WorkerError::Home as WorkerFolderError;
+pub use crate::project_list::{ListError, ListedProject, Origin, ProjectChange, ProjectList};
 pub(crate) use crate::slots::CgroupError::OfThreads as ThreadedCgroup;
 pub use crate::slots::native::{
     Control as NativeControl, NativeInput, NativeSpec, Runner as NativeRunner, RunnerOptions,
     Unavailable as NativeUnavailable, failure as native_failure, unpack_image,
 };
 pub use crate::slots::optimiser::{OptimiseSpec, Optimiser, OptimiserError};
+pub use crate::startup::run_metered;
+
+/// The version of the consent text.
+pub const CONSENT_VERSION: u32 = crate::consent::VERSION;
+
+/// Returns the text of a settings file with a project added, and with the nickname if there is one.
+///
+/// # Errors
+/// As [`crate::add_project`].
+pub fn with_project(
+    text: &str,
+    path: &Path,
+    invite: &Invite,
+    nickname: Option<&str>,
+) -> Result<String, String> {
+    crate::config::form::add_project(text, path, invite, nickname)
+}
+
+impl Folder {
+    /// Deletes the cached files of a project that was left.
+    pub fn free_space_of(&self, project: &Invite) {
+        self.free_project(project);
+    }
+}
+
+impl DataExport {
+    /// Keeps only what concerns one project of the data folder `root`.
+    ///
+    /// # Errors
+    /// If the project's folder is unreadable.
+    pub fn restrict_to(&mut self, root: &Path, project: &Invite) -> Result<(), DataError> {
+        self.retain(root, project)
+    }
+}
+
+impl HostIdentity {
+    /// Deletes this host's key and other files from the data folder `root`. No worker may have its
+    /// project open.
+    ///
+    /// # Errors
+    /// If a removal fails.
+    pub fn erase_locally(&self, root: &Path) -> Result<(), DataError> {
+        self.erase_files(root)
+    }
+}
 
 /// Isolates this process as for optimised code.
 ///

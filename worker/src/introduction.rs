@@ -10,8 +10,10 @@ use manyhands_proto::site;
 use tokio::time::timeout;
 
 use crate::control::snapshot::Showcase;
+use crate::data_folder::ProjectFolder;
 use crate::link::Finder;
 use crate::peers::Peers;
+use crate::project_folders::{joined_projects, locate};
 
 /// The consent text does not wait longer for a coordinator.
 const TIMEOUT: Duration = Duration::from_secs(3);
@@ -33,8 +35,10 @@ impl Introduction {
         let mut introduction = Self::default();
         let ask = async {
             let identity = Identity::generate().ok()?;
-            let mut finder =
-                Finder::new(invite, data_dir.join("coordinators"), false, Peers::default());
+            // Another project's record would lead to that project's coordinator.
+            let folder = locate(data_dir, invite, &joined_projects(data_dir))
+                .unwrap_or_else(|| ProjectFolder::additional(data_dir, invite));
+            let mut finder = Finder::new(invite, folder.coordinators(), false, Peers::default());
             let channel = finder.connect(&identity).await.ok()?.channel;
             let about = site::about(channel.clone(), Vec::new()).await.ok()?;
             introduction.name = about.name;

@@ -20,6 +20,7 @@ pub mod config;
 pub mod consent;
 pub mod control;
 mod data_folder;
+mod disk_quota;
 pub mod doctor;
 mod error;
 pub mod internal;
@@ -31,6 +32,8 @@ mod page;
 mod peers;
 pub mod personal_data;
 mod probe;
+mod project_folders;
+mod project_list;
 mod projects;
 pub mod slots;
 mod spool;
@@ -57,7 +60,7 @@ pub use self::page::{ConsentPage, PageAction, PageView, add_project, set_prefere
 pub use self::peers::{BlobView, PeerView, PeersView, UploadView};
 #[cfg(windows)]
 pub use self::probe::sessions::report_activity;
-pub use self::projects::joined_projects;
+pub use self::project_folders::joined_projects;
 pub use self::slots::{SlotError, SlotProgram};
 pub use self::spool::{DatabaseError, SpoolError, SpoolStopped};
 pub use self::startup::run;

@@ -40,7 +40,7 @@ const ANY_PORT: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::LOCA
 /// The web page, whose server starts on demand.
 #[derive(Debug)]
 pub(crate) struct Page {
-    /// The folder with the token's file.
+    /// The data folder, which has the token and the project list.
     folder: PathBuf,
     listen: Option<SocketAddr>,
     handle: AgentHandle,
@@ -101,8 +101,11 @@ impl Page {
         let listener = TcpListener::bind(listen).await.map_err(listen_error)?;
         let local_address = listener.local_addr().map_err(listen_error)?;
         let url = format!("http://{local_address}/{token}/");
-        let state =
-            PageState { handle: self.handle.clone(), preferences: Arc::clone(&self.preferences) };
+        let state = PageState {
+            handle: self.handle.clone(),
+            preferences: Arc::clone(&self.preferences),
+            data_folder: self.folder.clone(),
+        };
         let mut server = JoinSet::new();
         let router = routes::router(state, Guard::new(local_address.port(), &token));
         server.spawn(http_server::serve(listener, router));

@@ -5,30 +5,44 @@ mod remote;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use manyhands_image::remove_tree;
-use manyhands_os::{advice, disk};
+use manyhands_os::advice;
 use manyhands_proto::identity::Identity;
+use manyhands_proto::invite::Invite;
 
 pub use self::remote::{CoordinatorLookup, REQUEST_TIMEOUT, RemoteError};
 #[doc(hidden)]
 pub use self::{CoordinatorLookup as Way, REQUEST_TIMEOUT as ASK_MAX, RemoteError as AskError};
 use crate::consent::{Consents, Record};
-use crate::data_folder::{DataFolder, ProjectFolder, is_project_folder, project_folders};
+use crate::data_folder::{DataFolder, ProjectFolder, project_folders, remove_worker_files};
 use crate::error::WorkerError;
+use crate::project_folders::{free_space, locate};
 use crate::spool::Spool;
 
-/// Every entry that a worker creates in its data folder, including temporary and SQLite files.
-const NAMES: [&str; 39] = [
-    "key",
-    "copied-key",
-    "consent.jsonl",
-    "native-consent.jsonl",
-    "spool.db",
+/// The entries that a worker creates for one project, including temporary and SQLite files. The key
+/// comes last, so that an interrupted removal can be repeated.
+const PROJECT_NAMES: [&str; 18] = [
+    "blobs",
+    "coordinators",
+    "credit",
+    "credit.new",
+    "ahead",
+    "ahead.new",
+    "programs",
+    "programs.new",
+    "peers",
+    "peers.new",
+    "joined-address",
+    "joined-address.new",
     "spool.db-wal",
     "spool.db-shm",
     "spool.db-journal",
-    "coordinators",
-    "blobs",
+    "spool.db",
+    "copied-key",
+    "key",
+];
+
+/// The other entries that a worker creates in its data folder.
+const MACHINE_NAMES: [&str; 28] = [
     "modules",
     "slots",
     "native-jobs",
@@ -43,23 +57,26 @@ const NAMES: [&str; 39] = [
     "wish.new",
     "remote",
     "remote.new",
-    "credit",
-    "credit.new",
-    "ahead",
-    "ahead.new",
-    "joined-address",
-    "joined-address.new",
     "projects",
+    "projects.json",
+    "projects.json.new",
+    "projects.lock",
     "page-token",
     "settings.toml",
     "settings.toml.new",
-    "peers",
-    "peers.new",
     "service.log",
     "service.log.old",
+    "newer-version",
+    "refused-version",
+    "native-consent.jsonl",
+    "consent.jsonl",
     // Last, because the lock is held while the others are removed.
     "lock",
 ];
+
+fn names() -> impl Iterator<Item = &'static str> {
+    PROJECT_NAMES.into_iter().chain(MACHINE_NAMES)
+}
 
 /// A summary of the contents of a worker's data folder.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -182,15 +199,14 @@ impl Folder {
             sizes: Vec::new(),
         };
         let projects = project_folders(root);
-        for project in projects.map_err(|source| DataError::Io { path: root.to_owned(), source })? {
-            export.add(project)?;
+        let mut projects =
+            projects.map_err(|source| DataError::Io { path: root.to_owned(), source })?;
+        if projects.len() > 1 {
+            // The first project may have been erased.
+            projects.retain(|project| project.key().exists());
         }
-        let paths = NAMES.iter().map(|name| root.join(name)).filter(|path| path.exists());
-        for path in paths {
-            let bytes =
-                size(&path).map_err(|source| DataError::Io { path: path.clone(), source })?;
-            export.sizes.push((path, bytes));
-        }
+        projects.into_iter().try_for_each(|project| export.add(project))?;
+        export.add_sizes(root, names())?;
         Ok(export)
     }
 
@@ -201,7 +217,7 @@ impl Folder {
     /// [`DataError`] if a removal fails. Earlier removals are not undone.
     pub fn erase(self) -> Result<bool, DataError> {
         let root = self.data_folder.root();
-        for name in NAMES {
+        for name in names() {
             let path = root.join(name);
             remove_worker_files(&path, name).map_err(|source| DataError::Io { path, source })?;
         }
@@ -214,33 +230,39 @@ impl Folder {
     }
 }
 
-/// Removes the worker's entry `name`, one of [`NAMES`], at `path`. The data folder may be a user's
-/// home folder, so within a subfolder only entries that follow the worker's naming are removed.
-pub(crate) fn remove_worker_files(path: &Path, name: &str) -> io::Result<()> {
-    if !path.symlink_metadata().is_ok_and(|metadata| metadata.is_dir()) || name == "control" {
-        return disk::remove(path);
-    }
-    let is_worker_entry = |entry: &str| match name {
-        "projects" => is_project_folder(entry),
-        "native-jobs" => ["runner", "images"].contains(&entry),
-        "slots" => entry.parse::<u16>().is_ok(),
-        "blobs" => ["whole", "partial", "pieces", "outboard", "new"].contains(&entry),
-        "modules" => entry.starts_with(".tmp") || entry.get(..32).is_some_and(is_hex),
-        _ => false,
-    };
-    for entry in disk::entries(path)? {
-        if entry.file_name().and_then(|name| name.to_str()).is_some_and(is_worker_entry) {
-            if name == "native-jobs" { remove_tree(&entry) } else { disk::remove(&entry) }?;
+impl Folder {
+    /// Deletes the cached files of a project.
+    pub(crate) fn free_project(&self, project: &Invite) {
+        if let Some(folder) = locate(self.data_folder.root(), project, &[]) {
+            free_space(&self.data_folder, &folder, project);
         }
     }
-    if disk::entries(path)?.is_empty() { fs::remove_dir(path) } else { Ok(()) }
-}
-
-fn is_hex(text: &str) -> bool {
-    text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 impl DataExport {
+    /// Keeps only what concerns one project of the data folder `root`.
+    pub(crate) fn retain(&mut self, root: &Path, project: &Invite) -> Result<(), DataError> {
+        let key = crate::consent::project(project);
+        self.consents.retain(|record| record.project == key);
+        (self.hosts, self.sizes, self.leases, self.reports) = Default::default();
+        let Some(folder) = locate(root, project, &[]) else { return Ok(()) };
+        self.add_sizes(folder.root(), PROJECT_NAMES)?;
+        Ok(self.add(folder)?)
+    }
+
+    fn add_sizes(
+        &mut self,
+        folder: &Path,
+        names: impl IntoIterator<Item = &'static str>,
+    ) -> Result<(), DataError> {
+        for path in names.into_iter().map(|name| folder.join(name)).filter(|path| path.exists()) {
+            let bytes =
+                size(&path).map_err(|source| DataError::Io { path: path.clone(), source })?;
+            self.sizes.push((path, bytes));
+        }
+        Ok(())
+    }
+
     fn add(&mut self, project: ProjectFolder) -> Result<(), WorkerError> {
         let mut host = HostIdentity { key: None, enrolment: None, project };
         host.key = host.identity()?.map(|it| it.public_key().to_string());
@@ -255,6 +277,19 @@ impl DataExport {
 }
 
 impl HostIdentity {
+    /// Deletes this host's key and other files. No worker may have its project open.
+    pub(crate) fn erase_files(&self, root: &Path) -> Result<(), DataError> {
+        let folder = self.project.root();
+        for (name, path) in PROJECT_NAMES.map(|name| (name, folder.join(name))) {
+            remove_worker_files(&path, name).map_err(|source| DataError::Io { path, source })?;
+        }
+        if folder != root {
+            // It stays if it has other files.
+            drop(fs::remove_dir(folder));
+        }
+        Ok(())
+    }
+
     fn identity(&self) -> Result<Option<Identity>, WorkerError> {
         let path = self.project.key();
         Ok(path.exists().then(|| Identity::load_or_create(&path)).transpose()?)
@@ -293,7 +328,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().join("worker");
         let data_folder = DataFolder::open(&root).unwrap();
-        let project = data_folder.root_project();
+        let project = ProjectFolder::first(data_folder.root());
         let identity = Identity::load_or_create(&project.key()).unwrap();
         fs::copy(project.key(), root.join("copied-key")).unwrap();
         fs::create_dir_all(project.blobs().join("whole")).unwrap();

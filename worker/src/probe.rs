@@ -17,8 +17,8 @@ mod readings;
 pub(crate) mod sessions;
 
 use std::num::NonZeroU32;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, PoisonError};
 use std::thread;
 
 use manyhands_core::worker::governor::reading::Readings;
@@ -84,6 +84,11 @@ impl Probe {
             None => self.context.sensors.readings(),
             Some(path) => fake::read(path),
         }
+    }
+
+    /// A sentence for each custom sensor that is unreadable or stale.
+    pub(crate) fn problems(&self) -> Vec<String> {
+        self.context.problems.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Waits for user input, or another change that the governor must handle immediately.

@@ -1,12 +1,11 @@
-//! Opens each project's folder, key, cache, spool and link.
+//! Opens a project's key, cache, spool and link.
 //!
 //! Each project has its own host key, so that projects cannot tell that they share a volunteer.
 //! Each also has its own cache, so that one project's blobs are never offered to another's workers.
 
-use std::path::Path;
 use std::sync::Arc;
 
-use manyhands_net::link::Channel;
+use manyhands_net::internal::TrafficMeter;
 use manyhands_proto::identity::{Identity, PublicKey};
 use manyhands_proto::invite::Invite;
 use manyhands_proto::v1;
@@ -14,148 +13,91 @@ use manyhands_swarm::Pacer;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 
-use crate::agent::{NativeAllowance, ProjectParts};
-use crate::cache::Cache;
-use crate::config::{Config, ProjectConfig};
-use crate::data_folder::{DataFolder, ProjectFolder, coordinator_name, project_folders};
+use crate::cache::{Cache, CacheError, Quotas};
+use crate::config::Config;
+use crate::data_folder::{self, DataFolder, ProjectFolder, coordinator_name};
 use crate::error::WorkerError;
 use crate::link::{self, Dialer, Finder, LinkEvent};
 use crate::peers::{PeerOptions, Peers};
-use crate::spool::{Enrolment, Restored, Spool};
-use crate::state_files::StateFiles;
+use crate::project_folders::{self, lists_coordinator};
+use crate::spool::{Restored, Spool};
 
 /// Capacity of a link's event queue.
 const LINK_EVENTS_MAX: usize = 16;
 
-/// A project whose folder is open.
+/// What all projects of a worker are opened with.
 #[derive(Debug)]
-pub(crate) struct OpenProject {
-    pub(crate) folder: ProjectFolder,
-    project: ProjectConfig,
-    identity: Identity,
-    copied_from: Option<Identity>,
-    peers: Peers,
-    cache: Cache,
-    spool: Spool,
-    restored: Restored,
+pub(crate) struct ProjectOpener {
+    pub(crate) data_folder: Arc<DataFolder>,
+    pub(crate) capabilities: v1::Capabilities,
+    pub(crate) pacer: Arc<Pacer>,
+    pub(crate) quotas: Quotas,
 }
 
-/// A project's network tasks, before they are started.
+/// An open project whose network tasks have not started yet.
 #[derive(Debug)]
-pub(crate) struct NetworkTasks {
-    dialer: Dialer,
-    events: mpsc::Sender<LinkEvent>,
-    peers: Peers,
-    cache: Cache,
-    coordinator: watch::Receiver<Option<Channel>>,
+pub(crate) struct ProjectParts {
+    pub(crate) capabilities: v1::Capabilities,
+    pub(crate) identity: Identity,
+    pub(crate) cache: Cache,
+    pub(crate) peers: Peers,
+    pub(crate) spool: Spool,
+    /// The spool's contents when it was opened.
+    pub(crate) restored: Restored,
+    pub(crate) dialer: Dialer,
 }
 
-/// The projects that a worker with this data folder has connected to, as invites without tokens.
-#[must_use]
-pub fn joined_projects(data_dir: &Path) -> Vec<Invite> {
-    let folders = project_folders(data_dir).unwrap_or_default();
-    folders.iter().filter_map(|it| StateFiles::new(it.root().to_owned()).read_address()).collect()
-}
-
-/// Opens the folders of all projects. Fails if one is unusable or belongs to another coordinator.
-pub(crate) fn open(
-    data_folder: &DataFolder,
-    config: &Config,
-) -> Result<Vec<OpenProject>, WorkerError> {
-    let owner = root_owner(data_folder, config)?;
-    let pacer = Arc::new(Pacer::new(Some(config.sharing.upload_limit)));
-    let open_one = |(index, project): (usize, &ProjectConfig)| {
-        let is_root = owner == Some(index);
-        let folder = if is_root {
-            data_folder.root_project()
-        } else {
-            data_folder.open_project(&project.invite)?
-        };
-        OpenProject::new(folder, project.clone(), config, Arc::clone(&pacer))
-    };
-    config.projects.iter().enumerate().map(open_one).collect()
-}
-
-/// The index of the project that uses the root of the data folder, which is the first one that
-/// enrolled. With a single `invite` it must be that project, so that a typo cannot reuse another
-/// coordinator's folder.
-fn root_owner(data_folder: &DataFolder, config: &Config) -> Result<Option<usize>, WorkerError> {
-    let folder = data_folder.root_project();
-    let restored = Spool::peek(&folder.spool())?;
-    let Some(enrolment) = restored.and_then(|it| it.enrolment) else {
-        // The root is unclaimed. A project that already has a subfolder keeps it.
-        let is_new = |project: &ProjectConfig| !data_folder.has_project(&project.invite);
-        return Ok(config.projects.iter().position(is_new));
-    };
-    let is_enrolled =
-        |project: &ProjectConfig| matches_invite(&folder, &enrolment, &project.invite);
-    let owner = config.projects.iter().position(is_enrolled);
-    match config.projects.as_slice() {
-        [only] if config.is_exclusive && owner.is_none() => {
-            Err(wrong_coordinator(&enrolment, &only.invite))
-        }
-        _ => Ok(owner),
+impl ProjectOpener {
+    /// The folder for a project, given the other projects and their folders.
+    pub(crate) fn assign_folder(
+        &self,
+        invite: &Invite,
+        others: &[Invite],
+        taken: &[&ProjectFolder],
+    ) -> ProjectFolder {
+        let root = self.data_folder.root();
+        let first = ProjectFolder::first(root);
+        let is_free = || !taken.contains(&&first) && project_folders::owner(&first).is_none();
+        let known = project_folders::locate(root, invite, others).filter(|it| !taken.contains(&it));
+        let new =
+            || if is_free() { first.clone() } else { ProjectFolder::additional(root, invite) };
+        known.unwrap_or_else(new)
     }
-}
 
-fn wrong_coordinator(enrolment: &Enrolment, invite: &Invite) -> WorkerError {
-    let (enrolled, invited) = (enrolment.coordinator.clone(), coordinator_name(invite));
-    WorkerError::OtherCoordinator { theirs: enrolled, ours: invited }
-}
+    /// Opens the cache of a project that does not compute, so that its files can be evicted.
+    pub(crate) fn open_idle_cache(&self, folder: &ProjectFolder) -> Result<Cache, CacheError> {
+        Cache::open(&folder.blobs(), u64::MAX, None, self.quotas.clone())
+    }
 
-/// Whether `enrolment` belongs to the invite's project.
-fn matches_invite(folder: &ProjectFolder, enrolment: &Enrolment, invite: &Invite) -> bool {
-    enrolment.coordinator == coordinator_name(invite) || lists_coordinator(folder, invite)
-}
-
-/// Whether the folder's coordinator record lists the invite's coordinator.
-pub(crate) fn lists_coordinator(folder: &ProjectFolder, invite: &Invite) -> bool {
-    let Some(key) = invite.endpoint().key() else { return false };
-    let record = link::read_coordinators(&folder.coordinators());
-    let mut coordinators = record.iter().flat_map(|signed| signed.record.coordinators());
-    coordinators.any(|it| it.key.as_bytes() == key.as_bytes())
-}
-
-impl OpenProject {
-    fn new(
-        folder: ProjectFolder,
-        project: ProjectConfig,
+    /// Fails if the folder is unusable, or belongs to another coordinator.
+    pub(crate) fn open(
+        &self,
+        (invite, folder): (&Invite, &ProjectFolder),
         config: &Config,
-        pacer: Arc<Pacer>,
-    ) -> Result<Self, WorkerError> {
+        native: Option<v1::NativeOffer>,
+    ) -> Result<ProjectParts, WorkerError> {
+        data_folder::create_private(folder.root())?;
         let identity = Identity::load_or_create(&folder.key())?;
+        TrafficMeter::register(&self.quotas.traffic, identity.public_key());
         let is_copied = folder.copied_key().exists();
         let copied_from =
             is_copied.then(|| Identity::load_or_create(&folder.copied_key())).transpose()?;
         let record = link::read_coordinators(&folder.coordinators());
-        let sharing = config.sharing_for(&project);
+        let (sharing, pacer) = (config.sharing_for(invite), Arc::clone(&self.pacer));
         let options = PeerOptions { sharing, pacer, record, address_book: folder.peers() };
-        let peers = Peers::open(&identity, &project.invite, options);
-        let cache_bytes_max = config.cache_bytes_max / config.projects.len() as u64;
-        let cache = Cache::open(&folder.blobs(), cache_bytes_max, peers.swarm().cloned())?;
+        let peers = Peers::open(&identity, invite, options);
+        // The agent sets the limit, once the spool's blobs are pinned.
+        let cache =
+            Cache::open(&folder.blobs(), u64::MAX, peers.swarm().cloned(), self.quotas.clone())?;
         let (spool, restored) = Spool::open(&folder.spool())?;
         if let Some(enrolment) = &restored.enrolment
-            && !matches_invite(&folder, enrolment, &project.invite)
+            && enrolment.coordinator != coordinator_name(invite)
+            && !lists_coordinator(folder, invite)
         {
-            return Err(wrong_coordinator(enrolment, &project.invite));
+            let (theirs, ours) = (enrolment.coordinator.clone(), coordinator_name(invite));
+            return Err(WorkerError::OtherCoordinator { theirs, ours });
         }
-        Ok(Self { folder, project, identity, copied_from, peers, cache, spool, restored })
-    }
-
-    /// Splits the project into its network tasks and the parts that the agent owns.
-    pub(crate) fn connect(
-        self,
-        config: &Config,
-        capabilities: &v1::Capabilities,
-        allowance: impl Fn(&ProjectConfig) -> Option<NativeAllowance>,
-    ) -> (NetworkTasks, ProjectParts) {
-        let Self { folder, project, identity, copied_from, peers, cache, spool, restored } = self;
-        let ProjectConfig { invite, share, .. } = &project;
-        let native = allowance(&project);
-        let offer = native.as_ref().map(|native| native.offer.clone().into());
-        let capabilities = v1::Capabilities { native: offer, ..capabilities.clone() };
-        let (attached, coordinator) = watch::channel(None);
-        let (events, link) = mpsc::channel(LINK_EVENTS_MAX);
+        let capabilities = v1::Capabilities { native, ..self.capabilities.clone() };
         let dialer = Dialer {
             finder: Finder::new(invite, folder.coordinators(), config.lan, peers.clone()),
             token: invite.token().cloned(),
@@ -163,35 +105,23 @@ impl OpenProject {
             identity: identity.clone(),
             copied_from,
             capabilities: capabilities.clone(),
-            attached,
+            attached: watch::Sender::new(None),
             cache: cache.clone(),
         };
-        let parts = ProjectParts {
-            invite: invite.clone(),
-            name: project.name(),
-            share: *share,
-            capabilities,
-            native,
-            identity,
-            cache: cache.clone(),
-            peers: peers.clone(),
-            spool,
-            restored,
-            state_files: StateFiles::new(folder.root().to_owned()),
-            link,
-        };
-        (NetworkTasks { dialer, events, peers, cache, coordinator }, parts)
+        Ok(ProjectParts { capabilities, identity, cache, peers, spool, restored, dialer })
     }
 }
 
-impl NetworkTasks {
-    /// Spawns the tasks, and returns the handle for shutting down peer networking.
-    pub(crate) fn start(self, tasks: &mut JoinSet<()>) -> Peers {
-        let Self { dialer, events, peers, cache, coordinator } = self;
-        tasks.spawn(link::run(dialer, events));
-        tasks.spawn(peers.clone().run(cache, coordinator));
-        peers
-    }
+/// Starts the link to the coordinator and the exchange with peers. Returns the link's events.
+pub(crate) fn connect(
+    dialer: Dialer,
+    peers: Peers,
+    tasks: &mut JoinSet<()>,
+) -> mpsc::Receiver<LinkEvent> {
+    let (events, link) = mpsc::channel(LINK_EVENTS_MAX);
+    tasks.spawn(peers.run(dialer.cache.clone(), dialer.attached.subscribe()));
+    tasks.spawn(link::run(dialer, events));
+    link
 }
 
 /// The configured nickname, or else one derived from the key, which reveals nothing about the
@@ -206,54 +136,53 @@ fn nickname(config: &Config, key: &PublicKey) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
     use super::*;
-    use crate::config::RawConfig;
-    use crate::spool::Change;
+    use crate::spool::{Change, Enrolment};
 
-    /// A configuration with one project for each seed, in order.
-    fn config(root: &Path, seeds: &[u8]) -> Config {
-        let table = |seed: &u8| {
-            let key = crate::testing::identity(*seed).public_key();
-            format!("[[project]]\ninvite = \"manyhands://127.0.0.1:9/#{key}\"\n")
-        };
-        let tables: String = seeds.iter().map(table).collect();
-        let raw = RawConfig::parse(&format!("data_dir = {root:?}\n{tables}"), root).unwrap();
-        Config::new(raw).unwrap()
+    fn invite(seed: u8) -> Invite {
+        let key = crate::testing::identity(seed).public_key();
+        format!("manyhands://127.0.0.1:9/#{key}").parse().unwrap()
     }
 
-    /// Opens and enrols all projects, and returns for each whether it uses the root folder.
-    async fn roots(data_folder: &DataFolder, config: &Config) -> Vec<bool> {
-        let opened = open(data_folder, config).unwrap();
-        let roots =
-            opened.iter().map(|project| project.folder == data_folder.root_project()).collect();
-        for OpenProject { mut spool, project, .. } in opened {
-            let coordinator = coordinator_name(&project.invite);
+    fn opener(dir: &tempfile::TempDir) -> ProjectOpener {
+        ProjectOpener {
+            data_folder: Arc::new(DataFolder::open(dir.path()).unwrap()),
+            capabilities: v1::Capabilities::default(),
+            pacer: Arc::new(Pacer::new(None)),
+            quotas: Quotas::unlimited(),
+        }
+    }
+
+    /// Enrols the projects, and returns for each whether it uses the root folder.
+    async fn roots(opener: &ProjectOpener, seeds: &[u8]) -> Vec<bool> {
+        let mut folders = Vec::new();
+        for invite in seeds.iter().copied().map(invite) {
+            let folder = opener.assign_folder(&invite, &[], &folders.iter().collect::<Vec<_>>());
+            data_folder::create_private(folder.root()).unwrap();
+            let (mut spool, _) = Spool::open(&folder.spool()).unwrap();
+            let coordinator = coordinator_name(&invite);
             spool.append(Change::Enrolled(Enrolment { coordinator, host: 1 })).await.unwrap();
             spool.close().unwrap();
+            folders.push(folder);
         }
-        roots
+        folders.iter().map(|folder| folder.root() == opener.data_folder.root()).collect()
     }
 
     #[tokio::test]
     async fn projects_keep_their_folders_when_reordered() {
         let dir = tempfile::tempdir().unwrap();
-        let data_folder = DataFolder::open(dir.path()).unwrap();
-        assert_eq!(roots(&data_folder, &config(dir.path(), &[1, 2])).await, [true, false]);
-        assert_eq!(
-            roots(&data_folder, &config(dir.path(), &[3, 2, 1])).await,
-            [false, false, true]
-        );
-        assert_eq!(roots(&data_folder, &config(dir.path(), &[2])).await, [false]);
+        let opener = opener(&dir);
+        assert_eq!(roots(&opener, &[1, 2]).await, [true, false]);
+        assert_eq!(roots(&opener, &[3, 2, 1]).await, [false, false, true]);
+        assert_eq!(roots(&opener, &[2]).await, [false]);
     }
 
     #[tokio::test]
     async fn project_with_a_subfolder_does_not_claim_the_root() {
         let dir = tempfile::tempdir().unwrap();
-        let data_folder = DataFolder::open(dir.path()).unwrap();
-        let config = config(dir.path(), &[1, 2]);
-        data_folder.open_project(&config.projects[0].invite).unwrap();
-        assert_eq!(roots(&data_folder, &config).await, [false, true]);
+        let opener = opener(&dir);
+        let subfolder = ProjectFolder::additional(dir.path(), &invite(1));
+        data_folder::create_private(subfolder.root()).unwrap();
+        assert_eq!(roots(&opener, &[1, 2]).await, [false, true]);
     }
 }

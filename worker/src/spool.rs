@@ -16,7 +16,9 @@ use manyhands_os::advice;
 use tokio::sync::{mpsc, watch};
 
 pub use self::database::DatabaseError;
-pub(crate) use self::database::{Change, Enrolment, Restored, StoredLease};
+#[cfg(test)]
+pub(crate) use self::database::Enrolment;
+pub(crate) use self::database::{Change, Restored, StoredLease};
 pub(crate) use self::writer::Progress;
 
 /// Capacity of the writer's queue. `append` waits while it is full.

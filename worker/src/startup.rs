@@ -9,22 +9,25 @@ use std::sync::Arc;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use manyhands_core::job::manifest::profile;
+use manyhands_net::internal::TrafficMeter;
 use manyhands_proto::v1;
+use manyhands_swarm::Pacer;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 
-use crate::agent::{Agent, Machine, MachineParts, Stop};
+use crate::SlotProgram;
+use crate::agent::{Agent, Machine, MachineParts, SlotCommands, Stop};
+use crate::cache::Quotas;
 use crate::config::Config;
 use crate::control::{AgentHandle, Socket, Status};
-use crate::data_folder::DataFolder;
+use crate::data_folder::{DataFolder, remove_worker_files};
+use crate::disk_quota::DiskQuota;
 use crate::error::WorkerError;
 use crate::isolation::AllowedPaths;
 use crate::page::Page;
-use crate::peers::Peers;
-use crate::projects::{self, OpenProject};
+use crate::projects::ProjectOpener;
 use crate::slots::{CgroupError, CgroupLimits, Slot, SlotCommand, SlotError, WorkerCgroups};
 use crate::state_files::StateFiles;
-use crate::{SlotProgram, personal_data};
 
 /// Capacity of the agent's queue of control requests.
 const REQUESTS_MAX: usize = 4;
@@ -39,84 +42,63 @@ pub fn run(
     status: watch::Sender<Status>,
     stop: watch::Receiver<Stop>,
 ) -> BoxFuture<'static, Result<(), WorkerError>> {
-    Box::pin(run_in_folder(config, slot_program, Channels { status, stop }))
+    run_metered(config, slot_program, (status, stop), Arc::default())
 }
 
-/// The channels between a worker and the process that runs it.
-#[derive(Clone)]
-struct Channels {
+/// Like [`run`]. The caller's own transfers count against the owner's limits through `traffic`.
+pub fn run_metered(
+    config: Config,
+    slot_program: SlotProgram,
+    (status, stop): (watch::Sender<Status>, watch::Receiver<Stop>),
+    traffic: Arc<TrafficMeter>,
+) -> BoxFuture<'static, Result<(), WorkerError>> {
+    Box::pin(run_agent(config, slot_program, status, stop, traffic))
+}
+
+async fn run_agent(
+    config: Config,
+    slot_program: SlotProgram,
     status: watch::Sender<Status>,
     stop: watch::Receiver<Stop>,
-}
-
-async fn run_in_folder(
-    config: Config,
-    slot_program: SlotProgram,
-    channels: Channels,
+    traffic: Arc<TrafficMeter>,
 ) -> Result<(), WorkerError> {
-    let data_folder = DataFolder::open(&config.data_dir)?;
-    loop {
-        let opened = projects::open(&data_folder, &config)?;
-        let folders: Vec<_> = opened.iter().map(|project| project.folder.clone()).collect();
-        let agent =
-            run_agent(&data_folder, opened, config.clone(), slot_program.clone(), channels.clone());
-        match Box::pin(agent).await {
-            // Another machine uses a copy of this data folder.
-            Err(WorkerError::Copied(project)) => {
-                tracing::warn!(
-                    "the data folder was copied from another machine; creating a new key"
-                );
-                folders[project].reset_identity()?;
-            }
-            result => return result,
-        }
-    }
-}
-
-/// Runs the agent for the opened projects.
-async fn run_agent(
-    data_folder: &DataFolder,
-    opened: Vec<OpenProject>,
-    config: Config,
-    slot_program: SlotProgram,
-    channels: Channels,
-) -> Result<(), WorkerError> {
-    prepare_folders(data_folder, &config)?;
+    let data_folder = Arc::new(DataFolder::open(&config.data_dir)?);
+    prepare_folders(&data_folder, &config)?;
     // Must outlive the slots.
     let mut cgroup = create_cgroup(&config);
     let runner =
-        native::open_runner(data_folder, &config, slot_program.clone(), cgroup.as_mut()).await;
+        native::open_runner(&data_folder, &config, slot_program.clone(), cgroup.as_mut()).await;
+    let native = native::allowances(&data_folder, &config, runner.is_some());
     let SlotProgram { program, args } = slot_program;
-    let priority = config.priority;
-    let readable = opened.iter().map(|project| project.folder.blobs()).collect();
-    let paths = AllowedPaths { readable, writable: Vec::new() };
+    let (priority, compiled_folder) = (config.priority, data_folder.modules());
+    let paths = AllowedPaths { readable: Vec::new(), writable: Vec::new() };
     let group = cgroup.as_ref().map(|cgroup| cgroup.slots().to_owned());
-    let compiled_folder = data_folder.modules();
     let slot_command = SlotCommand { program, args, compiled_folder, room: paths, priority, group };
     let (isa, missing_isolation) = inspect_slot(&slot_command).await?;
-    let capabilities = capabilities(&config, isa);
+    let disk = Arc::new(DiskQuota::new(data_folder.root(), config.shared_disk_bytes_max()));
+    let opener = ProjectOpener {
+        data_folder: Arc::clone(&data_folder),
+        capabilities: capabilities(&config, isa),
+        pacer: Arc::new(Pacer::new(Some(config.sharing.upload_limit))),
+        quotas: Quotas { disk: Arc::clone(&disk), traffic: Arc::clone(&traffic) },
+    };
     let (sender, requests) = mpsc::channel(REQUESTS_MAX);
     let snapshots = Arc::new(watch::channel(Arc::from("")).0);
     let handle = AgentHandle::new(sender, Arc::clone(&snapshots));
     let page = Arc::new(Page::new(&config, data_folder.root().to_owned(), handle.clone()));
-    let allowance =
-        |it: &_| runner.as_ref().and_then(|_| native::allowance(data_folder, &config, it));
-    let (links, parts): (Vec<_>, Vec<_>) =
-        opened.into_iter().map(|it| it.connect(&config, &capabilities, allowance)).unzip();
     let machine = Machine::new(MachineParts {
         config,
-        slot_command,
+        commands: SlotCommands::new(slot_command, disk),
+        traffic,
         runner,
         missing_isolation,
         slots_folder: data_folder.slots(),
         state_files: StateFiles::new(data_folder.root().to_owned()),
         requests,
-        status: channels.status,
+        status,
         snapshots,
     });
-    let agent = Agent::open(machine, parts).await?;
     let mut tasks = JoinSet::new();
-    let peers: Vec<Peers> = links.into_iter().map(|link| link.start(&mut tasks)).collect();
     page.open_if_configured().await;
     let open_page = Arc::new(move || Arc::clone(&page).url_or_error().boxed());
     match Socket::open(data_folder.root()) {
@@ -127,11 +109,8 @@ async fn run_agent(
              not work"
         ),
     }
-    let result = agent.run(channels.stop).await;
+    let result = Box::pin(Agent::new(machine, opener, native).run(stop)).await;
     tasks.shutdown().await;
-    for peers in peers {
-        peers.shut_down().await;
-    }
     result
 }
 
@@ -191,8 +170,7 @@ fn prepare_folders(data_folder: &DataFolder, config: &Config) -> Result<(), Work
     let slots = data_folder.slots();
     let folder_error = |path: &Path, source| WorkerError::Folder { path: path.to_owned(), source };
     let create = |path: &Path| fs::create_dir_all(path).map_err(|error| folder_error(path, error));
-    personal_data::remove_worker_files(&slots, "slots")
-        .map_err(|error| folder_error(&slots, error))?;
+    remove_worker_files(&slots, "slots").map_err(|error| folder_error(&slots, error))?;
     // The extra folder is the compiler's.
     for slot in 0..=config.slots.get() {
         create(&slots.join(slot.to_string()))?;

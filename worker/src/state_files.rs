@@ -8,13 +8,14 @@
 //!               2026-11-26 7340032 moved           bytes sent and received
 //!               2026-11-26 5242880 given           of which sent to peers
 //!               2026-11-26 1048576 taken           of which received from peers
-//! budget        DATE ELAPSED_MS TRANSFERRED_BYTES WRITTEN_BYTES
+//! budget        DATE ELAPSED_MS TRANSFERRED_BYTES WRITTEN_BYTES MONTH_BYTES
 //! availability  TIME_MS NUMBER…                    see `core::worker::availability`
 //! wish          pause | finish | snooze UNTIL_MS   the owner's last command
 //! credit        31000000                           in millionths
 //! ahead         60000                              milliseconds beyond the project's share
 //! remote        on | paused                        remote control is allowed, or has paused it
 //! joined-address  manyhands://HOST:PORT/#KEY       the project's invite, without its token
+//! programs      9f2c01d47be3a655                   ids of the project's files in `modules/`
 //! ```
 //!
 //! None of these files is essential: unreadable data is skipped, and write errors are only logged.
@@ -23,6 +24,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use jiff::civil::Date;
+use manyhands_core::base::digest::Digest;
 use manyhands_core::base::time::{Span, Timestamp};
 use manyhands_core::worker::availability::{Availability, Numbers};
 use manyhands_core::worker::energy::Energy;
@@ -38,6 +40,11 @@ const BYTES_MAX: u64 = 16 << 20;
 
 /// Caps a restored snooze, in case the clock has changed.
 const SNOOZE_MAX: Span = Span::hours(31 * 24);
+
+/// A file in `modules/` starts with this many hex digits of the digest that it is derived from.
+pub(crate) const PROGRAM_ID_CHARS: usize = 16;
+/// More than `modules/` holds.
+const PROGRAMS_MAX: usize = 512;
 
 const DONATED: &str = "donated";
 const CORES: &str = "cores";
@@ -124,6 +131,25 @@ impl StateFiles {
         }
     }
 
+    pub(crate) fn read_programs(&self) -> Vec<String> {
+        self.text("programs").lines().map(str::to_owned).collect()
+    }
+
+    /// Records that the project uses the files in `modules/` that are derived from these digests.
+    pub(crate) fn add_programs(&self, digests: &[Digest]) {
+        let mut ids = self.read_programs();
+        let new = digests.iter().map(|it| format!("{:.PROGRAM_ID_CHARS$}", it.to_string()));
+        let new: Vec<String> = new.filter(|id| !ids.contains(id)).collect();
+        if !new.is_empty() {
+            ids.extend(new);
+            self.replace("programs", &ids[ids.len().saturating_sub(PROGRAMS_MAX)..].join("\n"));
+        }
+    }
+
+    pub(crate) fn forget_programs(&self) -> std::io::Result<()> {
+        manyhands_os::disk::remove(&self.folder.join("programs"))
+    }
+
     /// How much CPU time the project had received beyond its fair share.
     pub(crate) fn read_lead(&self) -> Span {
         Span(self.text("ahead").trim().parse().unwrap_or(0))
@@ -139,9 +165,12 @@ impl StateFiles {
     }
 
     pub(crate) fn write_usage(&self, usage: Spent) {
-        let Spent { lasted, moved_bytes, written_bytes, .. } = usage;
+        let Spent { lasted, moved_bytes, written_bytes, month_bytes, .. } = usage;
         let Some(date) = date(usage.day) else { return };
-        self.replace("budget", &format!("{date} {} {moved_bytes} {written_bytes}\n", lasted.0));
+        self.replace(
+            "budget",
+            &format!("{date} {} {moved_bytes} {written_bytes} {month_bytes}\n", lasted.0),
+        );
     }
 
     pub(crate) fn read_availability(&self) -> Availability {
@@ -193,7 +222,8 @@ fn parse_usage(text: &str) -> Option<Spent> {
     let lasted = Span(number()?);
     let moved_bytes = number()?;
     let written_bytes = number()?;
-    Some(Spent { day, lasted, moved_bytes, written_bytes })
+    let month_bytes = number().unwrap_or(moved_bytes);
+    Some(Spent { day, lasted, moved_bytes, written_bytes, month_bytes })
 }
 
 fn parse_availability(text: &str) -> Option<(Timestamp, Numbers)> {
@@ -302,6 +332,7 @@ mod tests {
         let files = StateFiles::new(folder.path().to_owned());
         assert_eq!(files.read_usage(), None);
         let usage = Spent {
+            month_bytes: 9 << 30,
             day: Day(20_783),
             lasted: Span::hours(7),
             moved_bytes: u64::MAX,

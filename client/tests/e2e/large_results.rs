@@ -1,13 +1,11 @@
 //! Large files over a line that drops, and the limits that stop their upload.
 
-mod line;
-
 use std::fs;
 
 use manyhands_test_support::campaign_size;
 
-use self::line::Line;
 use crate::grid::{Grid, files, write_files};
+use crate::line::Line;
 use crate::process::{Process, assert_fails, run};
 use crate::random::Random;
 

@@ -16,8 +16,7 @@ const MANY_UNITS: usize = 2_000;
 const EXPONENT: u32 = 4_423;
 
 /// The CPU time over which shares are compared. It covers many units of each project.
-const PERIOD_MS: u64 = 3_000;
-const PERIODS_MAX: usize = 25;
+const PERIOD_MS: u64 = 12_000;
 
 #[test]
 fn two_projects_get_cpu_time_in_proportion_to_their_shares() {
@@ -26,21 +25,15 @@ fn two_projects_get_cpu_time_in_proportion_to_their_shares() {
         submit(grid, MANY_UNITS);
     }
     let mut machine = Machine::start(&primes, &[("primes", &primes, 3), ("stars", &stars, 1)]);
-    // A period says nothing about shares if a project was compiling or lacked leases in it. Such
-    // periods have random ratios, so two in a row are required.
-    let is_about_3 = |ratio: &f64| (2.5..=3.7).contains(ratio);
-    let mut ratios = Vec::new();
-    while !ratios.last_chunk::<2>().is_some_and(|last| last.iter().all(is_about_3)) {
-        assert!(ratios.len() < PERIODS_MAX, "expected ratios of about 3: {ratios:.2?}");
-        ratios.push(machine.next_ratio(&primes));
-    }
+    let ratio = machine.next_ratio(&primes);
+    assert!((2.5..=3.7).contains(&ratio), "expected a ratio of about 3: {ratio:.2}");
     let peers = machine.json(&["peers", "--data", &machine.data, "--json"]);
     assert_eq!([&peers[0]["project"], &peers[1]["project"]], ["primes", "stars"], "{peers}");
     // An idle project's share goes to the other project.
     primes.ok(&["cancel", "1"]);
     let computed = machine.computed_ms();
     let before = computed[1];
-    stars.wait_until(|_| machine.computed_ms()[1] >= before + PERIOD_MS / 2);
+    stars.wait_until(|_| machine.computed_ms()[1] >= before + PERIOD_MS / 8);
     let at_end = machine.computed_ms();
     assert!(at_end[1] - before > at_end[0] - computed[0], "{computed:?}, then {at_end:?}");
 
@@ -162,7 +155,7 @@ impl Machine {
 
     /// The first project's CPU time divided by the second's, over the next [`PERIOD_MS`].
     fn next_ratio(&self, grid: &Grid) -> f64 {
-        grid.wait_until(|_| self.computed_ms().len() == 2);
+        grid.wait_until(|_| matches!(self.computed_ms()[..], [a, b] if a.min(b) > 0));
         let start = self.computed_ms();
         let end = start.iter().sum::<u64>() + PERIOD_MS;
         grid.wait_until(|_| self.computed_ms().iter().sum::<u64>() >= end);

@@ -104,3 +104,20 @@ fn only_a_service_for_native_jobs_gets_the_drop_in() {
     ok(&run_worker(home.path(), &["uninstall", "--no-stop"]));
     assert!(!drop_in.exists());
 }
+
+#[test]
+fn second_installation_adds_its_project_and_keeps_the_settings() {
+    let home = tempfile::tempdir().unwrap();
+    let other = "manyhands://127.0.0.1:9/#25njqamcweflpvkl73j4szahhihoc4xt3ktcgjnpaingr5yhkena";
+    let install = |invite| {
+        ok(&run_worker(home.path(), &["install", "--join", invite, "--yes", "--no-start"]))
+    };
+    install(INVITE);
+    let path = home.path().join("config/manyhands/worker-service.toml");
+    fs::write(&path, fs::read_to_string(&path).unwrap() + "slots = 3\n").unwrap();
+    install(other);
+    let settings = fs::read_to_string(&path).unwrap();
+    assert!([INVITE, other, "slots = 3"].iter().all(|it| settings.contains(it)), "{settings}");
+    ok(&run_worker(home.path(), &["uninstall", "--no-stop"]));
+    assert!(!path.exists(), "it is still known as a generated file");
+}

@@ -153,6 +153,8 @@ pub struct GridInfo {
     pub started_at: Timestamp,
     /// Whether hosts may enrol without an invite.
     pub open_enrolment: bool,
+    /// The operator's message, if the project has ended.
+    pub farewell: Option<String>,
     /// Whether [`Grid::read_job_file`] is supported.
     pub accepts_job_files: bool,
     /// The maximum number of connected hosts.

@@ -11,6 +11,9 @@ use qrcode::render::svg::Color;
 use crate::community::papers::Paper;
 use crate::context::Context;
 
+/// A credit is 10^12 of the work count, of which a typical core does 7 billion in a second.
+const MICRO_CREDITS_PER_SECOND: u64 = 7_000;
+
 /// Formats a UTC date, such as `2026-12-23`.
 pub(crate) fn day(at: Timestamp) -> String {
     format_time(at, "%Y-%m-%d")
@@ -37,6 +40,27 @@ pub(crate) fn number(number: impl Into<u64>) -> String {
 /// Formats credit with the language's decimal mark.
 pub(crate) fn credits(cx: &Context, amount: MicroCredits) -> String {
     decimal(amount).replace('.', cx.t("."))
+}
+
+/// The time that a typical core needs to earn this credit, such as `5 h 12 min`.
+pub(crate) fn computing_time(cx: &Context, amount: MicroCredits) -> String {
+    match amount.0 / MICRO_CREDITS_PER_SECOND {
+        0 if amount.0 > 0 => "<\u{202f}1\u{a0}s".to_owned(),
+        seconds @ 0..60 => format!("{seconds}\u{a0}s"),
+        seconds @ 60..3_600 => format!("{}\u{a0}min", seconds / 60),
+        seconds @ 3_600..259_200 => {
+            format!("{}\u{a0}h {}\u{a0}min", seconds / 3_600, seconds / 60 % 60)
+        }
+        seconds => cx.format("{} days", &[&number(seconds / 86_400)]),
+    }
+}
+
+/// The notice that the project has ended, if it has.
+pub(crate) fn farewell(cx: &Context) -> Option<Markup> {
+    let message = cx.site.info.farewell.as_ref()?;
+    Some(
+        html! { p.sentence { strong { (cx.t("This project has ended.")) } " " bdi { (message) } } },
+    )
 }
 
 /// Amounts below 10 get two decimals; larger amounts get none.

@@ -41,6 +41,7 @@ pub(super) struct RawConfig {
     pub(super) record: Option<PathBuf>,
     pub(super) open_enrolment: Option<bool>,
     pub(super) optimising_tier: Option<bool>,
+    pub(super) ended: Option<String>,
     pub(super) confidential: Option<bool>,
     pub(super) own_networks: Vec<Network>, // their hosts vote independently
     pub(super) heartbeat: Option<Span>,

@@ -81,6 +81,7 @@ impl SiteServer {
             data_dir: config.data_dir.clone(),
             started_at: shared.started_at,
             open_enrolment: config.open_enrolment,
+            farewell: config.ended.clone(),
             accepts_job_files: job_reader.is_some(),
             hosts_max: config.limits.hosts_max,
             message_bytes_max: config.limits.message_bytes_max,

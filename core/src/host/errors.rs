@@ -8,6 +8,10 @@ use crate::base::id::JobId;
 use crate::base::limits::JOBS_OPEN_MAX;
 use crate::base::time::{Span, Timestamp};
 
+/// Starts the error of a unit that does not fit the limits of the host's owner. The host backs off
+/// as after any error, but neither it nor the unit is at fault.
+pub(crate) const DECLINED: &str = "declined: ";
+
 /// Error messages are truncated to this many characters.
 const MESSAGE_CHARS_MAX: usize = 400;
 

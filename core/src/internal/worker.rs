@@ -4,7 +4,9 @@ use crate::base::digest::Digest;
 use crate::base::id::JobId;
 use crate::base::time::Span;
 use crate::host::availability::AvailabilityForecast;
+use crate::schedule::share::Shares;
 use crate::swarm::Fault;
+use crate::worker::governor::Governor;
 use crate::worker::governor::tally::Exchanged;
 use crate::worker::protocol::{
     Conditions, JobDescription, Lease, Protocol, Resources, Run, Want, Welcome,
@@ -31,6 +33,45 @@ impl<R: Resources> Protocol<R> {
     /// Starts the first ready lease whose number of cores `admits` accepts.
     pub fn start_admitted(&mut self, admits: impl Fn(u32) -> bool) -> Option<Run<R>> {
         self.start_first_admitted(admits)
+    }
+}
+
+impl<P: Ord + Clone> Shares<P> {
+    /// Whether `project` is ahead of `other` by at least `time` of its own.
+    #[must_use]
+    pub fn leads(&self, project: &P, other: &P, time: Span) -> bool {
+        self.is_ahead_by(project, other, time)
+    }
+}
+
+impl Governor {
+    /// Records whether the owner has set the worker to ignore user activity.
+    pub fn set_dedicated(&mut self, is_dedicated: bool) {
+        self.is_dedicated = is_dedicated;
+    }
+
+    /// Whether the last readings included user activity.
+    #[must_use]
+    pub fn detects_user(&self) -> bool {
+        self.knows_idle_time()
+    }
+
+    /// This month's network bytes, and the monthly limit.
+    #[must_use]
+    pub fn network_this_month(&self) -> (u64, Option<u64>) {
+        self.monthly_traffic()
+    }
+
+    /// If traffic is limited: the bytes that are left, which may be negative, and the most that a
+    /// new day or month allows.
+    #[must_use]
+    pub fn network_left(&self) -> Option<(i64, u64)> {
+        self.traffic_left()
+    }
+
+    /// Forbids transfers until the limits leave room for a result of this size.
+    pub fn postpone_upload(&mut self, bytes: u64) {
+        self.postponed_bytes = self.postponed_bytes.max(bytes);
     }
 }
 

@@ -149,7 +149,7 @@ pub enum Wait {
     UploadQuota(String),
     /// The hosts that could continue the job may not transfer files.
     #[error(
-        "waiting for {} whose owner limits data transfers, by a daily amount or a rule",
+        "waiting for {} whose owner limits data transfers, by a network budget or a rule",
         counted(*.0, "host")
     )]
     DataLimit(usize),

@@ -7,6 +7,7 @@
 //!
 //! - A unit is charged its estimated time when it starts, and the charge is corrected when it ends.
 //!   Otherwise all slots that become free together would go to one project.
+//! - A long unit stops at a checkpoint once its project is too far ahead (`preemption`).
 //! - A project whose units are still downloading is skipped, and keeps its pass.
 //! - A project that had no work resumes level with the others. If it could catch up on the unused
 //!   time, it would monopolise the machine for days.
@@ -17,6 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::time::Span;
 
+pub(crate) mod preemption;
 mod slots;
 
 pub use self::slots::slots_for;
@@ -114,6 +116,14 @@ impl<P: Ord + Clone> Shares<P> {
     pub fn position(&self, project: &P) -> Option<QueuePosition> {
         let account = self.projects.get(project)?;
         Some(QueuePosition { has_no_share: account.share == 0, pass: account.pass })
+    }
+
+    /// Whether `project` is ahead of `other` by at least `time` of its own.
+    pub(crate) fn is_ahead_by(&self, project: &P, other: &P, time: Span) -> bool {
+        let accounts = self.projects.get(project).zip(self.projects.get(other));
+        accounts.is_some_and(|(own, other)| {
+            other.share > 0 && own.pass >= other.pass.saturating_add(own.stride(time))
+        })
     }
 
     /// Charges a project for a starting unit with the estimated run time `expected`.

@@ -26,6 +26,7 @@ pub mod limits;
 pub mod reading;
 pub mod reason;
 pub mod rule;
+pub(crate) mod sensor_text;
 pub mod tally;
 
 use self::budget::Budget;
@@ -78,6 +79,9 @@ pub struct Governor {
     budget: Budget,
     /// Network bytes since the last tick.
     moved_bytes: u64,
+    /// The size of a result that the network budgets have no room for yet.
+    pub(crate) postponed_bytes: u64,
+    pub(crate) is_dedicated: bool,
     /// The peer-to-peer part of `moved_bytes`.
     exchanged: Exchanged,
     core_power: Power,
@@ -109,6 +113,8 @@ impl Governor {
             command: TimedCommand::default(),
             budget: Budget::default(),
             moved_bytes: 0,
+            postponed_bytes: 0,
+            is_dedicated: false,
             exchanged: Exchanged::default(),
             core_power: CORE_POWER,
             yielded: YieldedCores::default(),
@@ -123,6 +129,7 @@ impl Governor {
     /// this also ends any resume delay.
     pub fn adopt(&mut self, limits: Limits, rules: Vec<Rule>) {
         (self.limits, self.watch) = (limits, Watch::new(rules));
+        self.postponed_bytes = 0;
         self.debouncer.cancel();
     }
 
@@ -261,9 +268,20 @@ impl Governor {
 
     fn no_network(&self) -> Option<Reason> {
         let blocks_network = |action| matches!(action, Action::NoNetwork);
-        let spent = self.limits.network_day_bytes.is_some_and(|it| self.budget.moved_bytes >= it);
         let rule = self.watch.first(blocks_network).map(Reason::from_rule);
-        rule.or_else(|| spent.then_some(Reason::NetworkBudget))
+        rule.or_else(|| self.budget.exhausted(&self.limits, self.postponed_bytes))
+    }
+
+    pub(crate) fn traffic_left(&self) -> Option<(i64, u64)> {
+        self.budget.traffic_left(&self.limits)
+    }
+
+    pub(crate) fn monthly_traffic(&self) -> (u64, Option<u64>) {
+        (self.budget.month_bytes, self.limits.network_month_bytes)
+    }
+
+    pub(crate) fn knows_idle_time(&self) -> bool {
+        self.last.as_ref().is_some_and(|last| last.readings.gauge(&Gauge::Idle).is_some())
     }
 
     /// Adds [`Fact::InUse`], derived from the idle time.
@@ -282,6 +300,9 @@ impl Governor {
         let bytes = std::mem::take(&mut self.moved_bytes);
         self.budget.roll_over(now.uptime, now.local);
         self.budget.add_transferred(bytes);
+        if self.budget.exhausted(&self.limits, self.postponed_bytes).is_none() {
+            self.postponed_bytes = 0;
+        }
         self.tally.note_cost(today, Energy(0), bytes);
         self.tally.note_exchanged(today, std::mem::take(&mut self.exchanged));
     }

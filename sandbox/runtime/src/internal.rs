@@ -9,6 +9,8 @@ pub mod tier;
 
 use crate::diagnostics::Diagnostics;
 #[cfg(not(target_family = "wasm"))]
+pub use crate::disk_space::{DiskGate, OVER_DISK_LIMIT, request_disk_space, use_disk_gate};
+#[cfg(not(target_family = "wasm"))]
 pub use crate::file_access::{Broker, FileAccess, file_size, use_broker};
 use crate::unit::{GuestEnvironment, Unit};
 

@@ -14,6 +14,8 @@ pub mod checkpoint;
 mod codec;
 mod descriptors;
 mod diagnostics;
+#[cfg(not(target_family = "wasm"))]
+mod disk_space;
 pub mod embedded;
 mod errno;
 #[cfg(not(target_family = "wasm"))]

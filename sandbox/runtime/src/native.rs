@@ -4,7 +4,7 @@ mod backtrace;
 mod benchmark;
 mod check;
 mod checkpointer;
-mod code_cache;
+pub(crate) mod code_cache;
 mod control;
 mod cpu_clock;
 pub(crate) mod engine;

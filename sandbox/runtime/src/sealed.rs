@@ -8,6 +8,8 @@ use std::path::Path;
 
 use manyhands_os::disk;
 
+use crate::disk_space::request_disk_space;
+
 /// The length of the trailing hash.
 pub const HASH_BYTES: usize = 32;
 
@@ -16,6 +18,7 @@ pub const HASH_BYTES: usize = 32;
 /// # Errors
 /// If the file cannot be written, renamed or synced.
 pub fn write(path: &Path, parts: &[&[u8]]) -> io::Result<()> {
+    request_disk_space(parts.iter().map(|part| part.len() as u64).sum())?;
     let temporary = path.with_extension(format!("new-{}", std::process::id()));
     let mut options = OpenOptions::new();
     let mut file =

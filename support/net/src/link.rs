@@ -18,6 +18,7 @@ mod peer;
 mod proxy;
 mod serve;
 mod tls;
+pub(crate) mod traffic;
 
 pub use manyhands_identity::endpoint::{
     Address, AddressError, Endpoint, LoopbackAddr, NotLoopback,

@@ -6,6 +6,7 @@
  *   state: string, runs: Run[], computed: number, problem: string | null,
  *   totals: [verified: number, microcredits: number] | null,
  * }} Status
+ * @typedef {{ pause(): void, signIn(): void }} Session
  * @typedef {EventTarget & { charging: boolean }} Battery
  */
 
@@ -23,10 +24,13 @@ const creditFormat = new Intl.NumberFormat(document.documentElement.lang, {
 let isEnabled = false;
 /** @type {Battery | undefined} */
 let battery;
-/** @type {{ pause(): void } | undefined} The agent that is running. */
+/** @type {Session | undefined} The agent that is running. */
 let session;
 /** The number of units that this page computed before the current agent started. */
 let computedBefore = 0;
+
+/** @type {Window | null} Opened by the click, since browsers block windows that open later. */
+let loginWindow = null;
 
 const isOnBattery = () => battery?.charging === false;
 
@@ -89,10 +93,11 @@ function protectFromLinks() {
 }
 
 /**
- * Runs an agent until it has paused. Rejects if it fails.
- * @type {(handle: { pause(): void }) => Promise<void>}
+ * Runs an agent until it has paused. Rejects if it fails. One that `onlySignsIn` gets no slots, and
+ * pauses once it has a login link.
+ * @type {(handle: Session, onlySignsIn?: boolean) => Promise<void>}
  */
-function runAgent(handle) {
+function runAgent(handle, onlySignsIn = false) {
   const worker = new Worker(new URL("agent.js", import.meta.url), { type: "module" });
   /** @type {(topic: string, number?: number, text?: string) => void} */
   const send = (topic, number = 0, text = "") =>
@@ -112,27 +117,32 @@ function runAgent(handle) {
     showState("pausing");
     send("pause");
   };
-  /** @type {Window | null} Opened by the click, since browsers block windows that open later. */
-  let loginWindow = null;
-  find("#keep button").onclick = () => {
-    loginWindow = open();
-    send("login");
-  };
+  handle.signIn = () => send("login");
   /** @type {(link: string) => void} */
-  const logIn = (link) =>
-    link ? (loginWindow ?? window).location.assign(link) : loginWindow?.close();
+  const logIn = (link) => {
+    if (link) (loginWindow ?? window).location.assign(link);
+    else loginWindow?.close();
+    if (onlySignsIn) handle.pause();
+  };
+  let needsLogin = onlySignsIn;
   send("start", Number(cores.value));
   showState("connecting");
   return new Promise((resolve, reject) => {
     worker.onerror = ({ message }) => reject(message);
     worker.onmessage = ({ data: { topic, number, text, body }, ports }) => {
-      if (topic === "spawn") return spawn(number, ports[0]);
+      if (topic === "spawn") return onlySignsIn || spawn(number, ports[0]);
       if (topic === "terminate") return slots.get(number)?.terminate(), slots.delete(number);
       if (topic === "preview") return showPreview(body);
       if (topic === "login") return logIn(text);
       if (topic !== "status") return topic === "paused" ? resolve(undefined) : reject(text);
       /** @type {Status} */
       const status = JSON.parse(text);
+      if (needsLogin && (status.totals || status.problem)) {
+        needsLogin = false;
+        if (status.totals) handle.signIn();
+        else logIn("");
+      }
+      if (onlySignsIn) return showTotals(status);
       if (!isPausing) showState(status.state, status.problem);
       showRuns(status.runs);
       showTotals(status);
@@ -142,25 +152,32 @@ function runAgent(handle) {
     [worker, ...slots.values()].forEach((thread) => thread.terminate());
     computedBefore += computed;
     showRuns([]);
-    find("#keep").hidden = find("#preview").hidden = true;
+    find("#preview").hidden = true;
+    // Its results may be verified later.
+    if (computed > 0) find("#keep").hidden = false;
   });
 }
 
-/** Starts or pauses the agent, so that it runs only while it is enabled and on mains power. */
+/** Starts or pauses the agent, so that it computes only while enabled and on mains power. */
 async function update() {
   if (!isEnabled || isOnBattery()) {
     return session ? session.pause() : showState(isEnabled ? "battery" : "paused");
   }
-  if (session) return;
-  const handle = (session = { pause() {} });
+  if (!session) await runSession(false);
+}
+
+/** @type {(onlySignsIn: boolean) => Promise<void>} */
+async function runSession(onlySignsIn) {
+  const handle = (session = { pause() {}, signIn() {} });
   try {
     // Tabs of one site share their storage, including the host's key, so only one may compute.
     const hadLock = await navigator.locks.request("host", { ifAvailable: true }, async (lock) => {
-      if (lock && isEnabled) await runAgent(handle);
+      if (lock && (isEnabled || onlySignsIn)) await runAgent(handle, onlySignsIn);
       return Boolean(lock);
     });
     session = undefined;
     if (hadLock) return void update();
+    if (onlySignsIn) loginWindow?.close();
     isEnabled = false;
     showState("taken");
   } catch (error) {
@@ -193,6 +210,15 @@ if (find("#compute").dataset.origin !== location.origin) {
     isEnabled = false;
     void update();
   };
+  find("#keep button").onclick = () => {
+    loginWindow = open();
+    if (session) session.signIn();
+    else void runSession(true);
+  };
+  // A tab that has computed before has its key in a database.
+  void indexedDB.databases?.().then((all) => {
+    if (all.some(({ name }) => name === "manyhands")) find("#keep").hidden = false;
+  });
   find("#controls").hidden = false;
   const { wasDiscarded } = /** @type {{ wasDiscarded?: boolean }} */ (document);
   showState(wasDiscarded ? "discarded" : "ready");

@@ -1,4 +1,4 @@
-//! `manyhands worker add`: asks for consent in the browser, and adds a project to the settings.
+//! `manyhands worker add`: asks for consent in the browser, and adds a project.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -17,6 +17,8 @@ use tokio::time::timeout;
 use super::consent;
 use super::settings::{Location, slot_program};
 use crate::context::Context;
+use crate::project_set::ProjectSet;
+use crate::running;
 
 /// The page closes after this long without input.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(30 * 60);
@@ -24,10 +26,9 @@ const ANSWER_TIME_MAX: Duration = Duration::from_secs(30 * 60);
 /// How long to wait for the browser to confirm that it displays the outcome.
 const CLOSE_TIME_MAX: Duration = Duration::from_secs(5);
 
-/// Ask for consent in the browser, and add a project to the worker's settings
+/// Ask for consent in the browser, and add a project to this machine's projects
 ///
-/// The worker computes for the project from its next start. On Windows, a `manyhands://` link opens
-/// the same page.
+/// A running worker starts on it at once. On Windows, a `manyhands://` link opens the same page.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example: manyhands worker add 'manyhands://grid.example.org:7654/#KEY.TOKEN'"
@@ -57,8 +58,13 @@ impl Add {
         }
         let flow = ConsentFlow { location: &location, has_tray: false };
         match flow.run(page, self.invite).await? {
-            true => context.terminal.line(&format!("added to {}", location.settings.display())),
-            false => Err(Failure::failed("consent declined: no project was joined")),
+            Some(key) if running::reload(&location.data).await.unwrap_or(false) => {
+                running::report_added(&location.data, &key, context).await
+            }
+            Some(_) => {
+                context.terminal.line("added the project; the worker joins it when it next starts")
+            }
+            None => Err(Failure::failed("consent declined: no project was joined")),
         }
     }
 }
@@ -78,12 +84,12 @@ struct Question {
 }
 
 impl ConsentFlow<'_> {
-    /// Returns whether the user agreed.
+    /// Returns the project's key if the user agreed.
     pub(super) async fn run(
         &self,
         mut page: ConsentPage,
         invite: Option<Invite>,
-    ) -> Result<bool, Failure> {
+    ) -> Result<Option<String>, Failure> {
         let mut question = match invite {
             Some(invite) => Some(self.question(invite, &page).await?),
             None => None,
@@ -91,8 +97,10 @@ impl ConsentFlow<'_> {
         while let Ok(Some((action, reply))) = timeout(ANSWER_TIME_MAX, page.next()).await {
             let mut error = String::new();
             let outcome = match (action, &question) {
-                (PageAction::Agree, Some(question)) => Some(self.join(question).map(|()| true)),
-                (PageAction::Decline, _) => Some(Ok(false)),
+                (PageAction::Agree, Some(question)) => {
+                    Some(self.join(question).map(|()| Some(project(&question.invite))))
+                }
+                (PageAction::Decline, _) => Some(Ok(None)),
                 (PageAction::Invite { text }, None) => {
                     match self.parse_question(&text, &page).await {
                         Ok(parsed) => question = Some(parsed),
@@ -110,7 +118,7 @@ impl ConsentFlow<'_> {
             let current = question.as_ref().map(|question| question.view.clone());
             drop(reply.send(current.unwrap_or(PageView::Invite { error })));
         }
-        Ok(false)
+        Ok(None)
     }
 
     async fn parse_question(&self, text: &str, page: &ConsentPage) -> Result<Question, Failure> {
@@ -120,7 +128,7 @@ impl ConsentFlow<'_> {
 
     async fn question(&self, invite: Invite, page: &ConsentPage) -> Result<Question, Failure> {
         let mut raw = self.location.read()?;
-        raw.join(vec![invite.clone()]);
+        ProjectSet::merge(&mut raw, &self.location.data, vec![invite.clone()])?;
         let config = Config::new(raw).map_err(Failure::bad_input)?;
         let slots = slot_program(&[])?;
         let (terms, text_digest) = consent::terms(&config, &invite, &slots, self.has_tray).await?;
@@ -134,23 +142,30 @@ impl ConsentFlow<'_> {
         Ok(Question { invite, view, text_digest })
     }
 
-    /// Records consent first, because a worker refuses settings with a project that lacks consent.
+    /// Records consent first, because a worker does not start with a project that lacks it.
     fn join(&self, question: &Question) -> Result<(), Failure> {
         let Location { settings, data } = self.location;
         let Question { invite, text_digest, .. } = question;
         consent::record(data, invite, ConsentMethod::PROMPT, text_digest.clone())?;
-        add_project(settings, invite, None).map_err(Failure::failed)
+        let set = ProjectSet::merge(&mut self.location.read()?, data, vec![invite.clone()])?;
+        if set.is_configured(invite) {
+            // Otherwise the old invite would return at the next start.
+            add_project(settings, invite, None).map_err(Failure::failed)?;
+        }
+        set.store(data, true)
     }
 
-    fn final_view(&self, outcome: &Result<bool, Failure>) -> PageView {
+    fn final_view(&self, outcome: &Result<Option<String>, Failure>) -> PageView {
         let (title, text) = match outcome {
-            Ok(true) if self.has_tray => (
+            Ok(Some(_)) if self.has_tray => (
                 "Thank you",
                 "This computer will compute while it is idle. The Manyhands icon near the clock \
                  shows whether the project has accepted it. You can close this page.",
             ),
-            Ok(true) => ("Thank you", "The worker joins this project when it next starts."),
-            Ok(false) => ("No project was joined", "You can close this page."),
+            Ok(Some(_)) => {
+                ("Thank you", "This computer works for the project whenever its worker runs.")
+            }
+            Ok(None) => ("No project was joined", "You can close this page."),
             Err(failure) => ("The project could not be joined", failure.message()),
         };
         PageView::Done { title: title.to_owned(), text: text.to_owned() }

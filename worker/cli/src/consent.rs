@@ -18,40 +18,32 @@ use manyhands_worker::consent::{ConsentMethod, ConsentState, Consents, Event, Re
 use manyhands_worker::slots::Priority;
 use manyhands_worker::{SlotProgram, doctor};
 
-use self::person::{is_interactive, user};
+pub(super) use self::person::is_interactive;
+use self::person::user;
 use self::text::Facts;
 use crate::context::Context;
 use crate::failure;
 
-/// In a non-interactive run, skips the projects whose consent was withdrawn, so the others
-/// continue.
-pub(super) fn skip_withdrawn(config: &mut Config, context: &Context) -> Result<(), Failure> {
-    if is_interactive() {
-        return Ok(());
-    }
+/// Skips the projects whose consent was withdrawn, so that the others continue. At a terminal, one
+/// that `is_named` is kept, to ask again.
+pub(super) fn skip_withdrawn(
+    config: &mut Config,
+    is_named: impl Fn(&Invite) -> bool,
+    context: &Context,
+) -> Result<(), Failure> {
     let consents = read(&config.data_dir)?;
-    let is_withdrawn = |project: &ProjectConfig| {
+    let is_skipped = |project: &ProjectConfig| {
         matches!(state(&consents, &project.invite), ConsentState::Withdrawn(_))
+            && !(is_interactive() && is_named(&project.invite))
     };
-    // If all were withdrawn, let `require` report the error.
-    if config.projects.iter().all(is_withdrawn) {
+    // If all were withdrawn, let `require` ask or report the error.
+    if config.projects.iter().all(is_skipped) {
         return Ok(());
     }
-    for project in config.projects.extract_if(.., |project| is_withdrawn(project)) {
+    for project in config.projects.extract_if(.., |project| is_skipped(project)) {
         context.terminal.note(&format!("skipping {}: consent was withdrawn", project.name()));
     }
     Ok(())
-}
-
-/// Removes the projects whose consent was withdrawn while the worker ran. Returns whether there
-/// were any, and others remain.
-pub(super) fn drop_withdrawn(config: &mut Config) -> bool {
-    let Ok(consents) = read(&config.data_dir) else { return false };
-    let count = config.projects.len();
-    config
-        .projects
-        .retain(|it| !matches!(state(&consents, &it.invite), ConsentState::Withdrawn(_)));
-    (1..count).contains(&config.projects.len())
 }
 
 /// Obtains and records consent for each project. Returns the method of the last new consent, if
@@ -154,7 +146,9 @@ async fn gather_facts(
         isolation: slot.isolation().to_vec(),
         slots: config.slots.get(),
         low_priority: config.priority == Priority::Lowest,
-        cache_bytes: config.cache_bytes_max,
+        disk_bytes: config.disk_bytes_max,
+        day_bytes: config.owner.limits.network_day_bytes,
+        month_bytes: config.owner.limits.network_month_bytes,
         sharing: config.sharing,
         record: record.display().to_string(),
     })

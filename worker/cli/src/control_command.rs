@@ -1,7 +1,5 @@
 //! The commands that query and control a running worker through its control socket.
 
-use std::path::PathBuf;
-
 use clap::{Args, Subcommand};
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::plain;
@@ -9,10 +7,11 @@ use manyhands_core::base::quantity;
 use manyhands_core::base::time::Span;
 use manyhands_core::worker::governor::ControlCommand;
 use manyhands_worker::control::{self, DAYS_MAX, Request, SNOOZE_MAX};
-use manyhands_worker::internal::CommandRequest;
+use manyhands_worker::internal::{CommandRequest, ProjectChange};
 
 use crate::context::Context;
-use crate::settings::read_config;
+use crate::projects::Listed;
+use crate::selector::WorkerSelector;
 use crate::update::watch;
 
 #[derive(Debug, Subcommand)]
@@ -22,10 +21,10 @@ pub(crate) enum ControlSubcommand {
     Status(Status),
     /// Pause until `resume`, even across restarts
     #[command(after_help = "Example: manyhands worker pause")]
-    Pause(WorkerSelector),
+    Pause(Target),
     /// Resume computing, subject to the limits and rules
     #[command(after_help = "Example: manyhands worker resume")]
-    Resume(WorkerSelector),
+    Resume(Target),
     /// Pause for a while, such as "2 h"
     #[command(after_help = "Example: manyhands worker snooze '2 h'")]
     Snooze(Snooze),
@@ -37,25 +36,14 @@ pub(crate) enum ControlSubcommand {
     Log(Log),
 }
 
-/// The data folder of the system-wide service.
-pub(super) fn service_data() -> PathBuf {
-    if !cfg!(windows) {
-        return "/var/lib/manyhands-worker".into();
-    }
-    let program_data = std::env::var_os("ProgramData").unwrap_or_else(|| r"C:\ProgramData".into());
-    PathBuf::from(program_data).join(r"Manyhands\worker")
-}
-
-/// Options that select a worker.
+/// The whole worker, or one of its projects.
 #[derive(Debug, Args)]
-pub(crate) struct WorkerSelector {
-    /// The worker's data folder [default: the folder in the settings file, or your user's worker
-    /// folder, or the system service's folder]
-    #[arg(long, value_name = "DIR")]
-    data: Option<PathBuf>,
-    /// The worker's settings file, which specifies the data folder
-    #[arg(long, value_name = "FILE")]
-    config: Option<PathBuf>,
+pub(crate) struct Target {
+    /// Only this project: its name or address, or the start of its key
+    #[arg(long, value_name = "NAME")]
+    project: Option<String>,
+    #[command(flatten)]
+    worker: WorkerSelector,
 }
 
 #[derive(Debug, Args)]
@@ -91,8 +79,14 @@ impl ControlSubcommand {
         let (worker, request) = match self {
             Self::Status(Status { json: false, worker }) => (worker, Request::Status),
             Self::Status(Status { json: true, worker }) => (worker, Request::Snapshot),
-            Self::Pause(worker) => (worker, CommandRequest(ControlCommand::Pause)),
-            Self::Resume(worker) => (worker, CommandRequest(ControlCommand::Resume)),
+            Self::Pause(Target { project: Some(name), worker }) => {
+                return change(worker, &name, ProjectChange::Pause, context).await;
+            }
+            Self::Resume(Target { project: Some(name), worker }) => {
+                return change(worker, &name, ProjectChange::Resume, context).await;
+            }
+            Self::Pause(Target { worker, .. }) => (worker, CommandRequest(ControlCommand::Pause)),
+            Self::Resume(Target { worker, .. }) => (worker, CommandRequest(ControlCommand::Resume)),
             Self::Snooze(Snooze { span, worker }) => {
                 (worker, CommandRequest(ControlCommand::Snooze(span)))
             }
@@ -116,20 +110,14 @@ impl ControlSubcommand {
     }
 }
 
-impl WorkerSelector {
-    pub(crate) fn folder(self, context: &Context) -> Result<PathBuf, Failure> {
-        let raw = read_config(self.config.as_deref())?;
-        if let Some(folder) = self.data.or(raw.data_dir) {
-            return Ok(folder);
-        }
-        let user_data = context.profile()?.join("worker");
-        // If the folder is inaccessible, report that error instead of "no worker is running".
-        let has_service = match service_data().symlink_metadata() {
-            Ok(_) => true,
-            Err(error) => cfg!(windows) && error.kind() == std::io::ErrorKind::PermissionDenied,
-        };
-        Ok(if !user_data.exists() && has_service { service_data() } else { user_data })
-    }
+async fn change(
+    worker: WorkerSelector,
+    name: &str,
+    change: ProjectChange,
+    context: &Context,
+) -> Result<(), Failure> {
+    let (data, raw) = worker.open(context)?;
+    Listed::read(data, &raw)?.change(name, change, context).await
 }
 
 fn snooze(text: &str) -> Result<Span, String> {

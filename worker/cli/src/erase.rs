@@ -1,16 +1,19 @@
 //! `manyhands worker erase`: deletes the worker's data, locally and at its coordinators.
 
 use std::io::{self, IsTerminal as _};
+use std::path::Path;
 
 use clap::Args;
 use manyhands_console::failure::Failure;
 use manyhands_console::prompt;
 use manyhands_console::terminal::plain;
-use manyhands_worker::personal_data::{CoordinatorLookup, DataExport, HostIdentity};
+use manyhands_worker::internal::ProjectList;
+use manyhands_worker::personal_data::{CoordinatorLookup, DataExport, Folder, HostIdentity};
 
 use super::personal_data::{DataArgs, MOVED_HINT, OpenFolder};
 use crate::context::Context;
-use crate::{failure, running};
+use crate::projects::Listed;
+use crate::{failure, leave, running};
 
 /// Describes the data that a coordinator retains after anonymising a host.
 const RETAINED_ANONYMOUS: &str = "The coordinator retains, without a name: this host's number \
@@ -26,7 +29,8 @@ const RETAINED_IN_FULL: &str = "The coordinator retains this host's number, key,
 ///
 /// The coordinator anonymises this host. Then the worker's data folder is removed, including the
 /// key, consent records, cache and unreported work. A running worker is stopped first. Erasing your
-/// last computer also erases your name and your recovery code.
+/// last computer also erases your name and your recovery code. With `--project`, only that project's
+/// key and files are removed, and the worker goes on with the others.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands worker erase\n\n\
     Once its key is erased, this machine can only rejoin as a new host.")]
@@ -40,13 +44,21 @@ pub(crate) struct Erase {
 
 impl Erase {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let OpenFolder { path, export, lookup } = self.data.open(context)?;
+        let OpenFolder { path, export, only, lookup } = self.data.open(context)?;
         if !self.yes {
             let notice = if lookup.is_some() { RETAINED_ANONYMOUS } else { RETAINED_IN_FULL };
             confirm(&export, notice, context)?;
         }
-        let folder = running::lock(&path, context).await?;
-        let export = folder.list().map_err(failure::data)?;
+        let (export, folder) = match &only {
+            Some((listed, key)) => {
+                leave::withdraw(listed, Some(key), context).await?;
+                (export, None)
+            }
+            None => {
+                let folder = running::lock(&path, context).await?;
+                (folder.list().map_err(failure::data)?, Some(folder))
+            }
+        };
         let notice = match &lookup {
             Some(lookup) => erase_at_coordinators(&export, lookup, context).await?,
             None => Some(RETAINED_IN_FULL),
@@ -59,18 +71,39 @@ impl Erase {
                 return Err(Failure::failed("nothing was erased"));
             }
         }
-        let is_removed = folder.erase().map_err(failure::data)?;
-        let path = path.display();
-        context.terminal.line(&if is_removed {
-            format!("erased {path}")
-        } else {
-            format!("erased the worker's files in {path}; other files were left in place")
-        })?;
+        let outcome = match (folder, only) {
+            (Some(folder), _) => erase_folder(folder, &path)?,
+            (None, only) => {
+                only.map(|it| erase_project(&export, it)).transpose()?.unwrap_or_default()
+            }
+        };
+        context.terminal.line(&outcome)?;
         if let Some(notice) = notice {
             context.terminal.note(notice);
         }
         Ok(())
     }
+}
+
+fn erase_folder(folder: Folder, path: &Path) -> Result<String, Failure> {
+    let path = path.display();
+    Ok(match folder.erase().map_err(failure::data)? {
+        true => format!("erased {path}"),
+        false => format!("erased the worker's files in {path}; other files were left in place"),
+    })
+}
+
+/// The withdrawal of consent stays, so that a service does not join again from its settings.
+fn erase_project(export: &DataExport, (listed, key): (Listed, String)) -> Result<String, Failure> {
+    let Listed { data, list, .. } = &listed;
+    export.hosts.iter().try_for_each(|host| host.erase_locally(data)).map_err(failure::data)?;
+    let remove = |list: &mut ProjectList| {
+        list.remove(&key);
+        Ok(())
+    };
+    ProjectList::edit(data, remove).map_err(failure::list)?;
+    let title = list.get(&key).map(|project| plain(&project.title())).unwrap_or_default();
+    Ok(format!("erased this machine's key and files for {title}"))
 }
 
 fn confirm(export: &DataExport, notice: &str, context: &Context) -> Result<(), Failure> {

@@ -70,7 +70,7 @@ struct CoordinatorData {
 
 impl Export {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let OpenFolder { path, export, lookup } = self.data.open(context)?;
+        let OpenFolder { path, export, lookup, .. } = self.data.open(context)?;
         let DataExport { hosts, consents, leases, reports, sizes } = export;
         let mut entries = Vec::new();
         for host in hosts {

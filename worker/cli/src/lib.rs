@@ -14,8 +14,11 @@ mod leave;
 mod page;
 mod peers;
 mod personal_data;
+mod project_set;
+mod projects;
 mod remote;
 mod running;
+mod selector;
 #[cfg(unix)]
 mod service;
 mod settings;

@@ -6,7 +6,7 @@ use manyhands_console::failure::Failure;
 use manyhands_worker::control::{self, Request};
 
 use crate::context::Context;
-use crate::control_command::WorkerSelector;
+use crate::selector::WorkerSelector;
 
 /// Print the address of the worker's web page, which shows its status, history and settings
 ///

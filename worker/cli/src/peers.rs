@@ -8,7 +8,7 @@ use manyhands_worker::control::{self, Request};
 use manyhands_worker::{PeerView, PeersView, UploadView};
 
 use crate::context::Context;
-use crate::control_command::WorkerSelector;
+use crate::selector::WorkerSelector;
 
 /// List the peers of this machine's worker, and its traffic with them
 ///

@@ -12,6 +12,7 @@ use manyhands_worker::personal_data::{CoordinatorLookup, DataExport, Folder};
 use super::settings;
 use crate::context::Context;
 use crate::failure;
+use crate::projects::Listed;
 
 /// Options that select a worker's data.
 #[derive(Debug, Args)]
@@ -26,6 +27,9 @@ pub(super) struct DataArgs {
     #[arg(long, value_name = "INVITE", env = "MANYHANDS_INVITE", hide_env_values = true)]
     #[arg(value_parser = secret_parser::<Invite>())]
     join: Option<Invite>,
+    /// Only this project: its name or address, or the start of its key
+    #[arg(long, value_name = "NAME")]
+    project: Option<String>,
     /// Do not contact the coordinator
     #[arg(long)]
     here_only: bool,
@@ -35,6 +39,8 @@ pub(super) struct DataArgs {
 pub(super) struct OpenFolder {
     pub(super) path: PathBuf,
     pub(super) export: DataExport,
+    /// The list, and the key of the project that `export` is restricted to.
+    pub(super) only: Option<(Listed, String)>,
     /// How to reach the coordinators; `None` with `--here-only`.
     pub(super) lookup: Option<CoordinatorLookup>,
 }
@@ -52,12 +58,19 @@ impl DataArgs {
             raw = settings::read_folder_settings(&path).unwrap_or_default();
         }
         settings::apply_proxy(&raw);
-        raw.join(self.join.into_iter().collect());
-        let lookup = CoordinatorLookup {
-            invites: [raw.invites(), joined_projects(&path)].concat(),
-            lan: raw.lan.unwrap_or(true),
-        };
-        let export = Folder::peek(&path).map_err(failure::data)?;
-        Ok(OpenFolder { path, export, lookup: (!self.here_only).then_some(lookup) })
+        let listed = Listed::read(path.clone(), &raw);
+        let known = listed.iter().flat_map(|it| it.list.all()).map(|it| it.invite.clone());
+        let invites = self.join.into_iter().chain(raw.invites()).chain(known);
+        let invites = invites.chain(joined_projects(&path)).collect();
+        let lookup = CoordinatorLookup { invites, lan: raw.lan.unwrap_or(true) };
+        let mut export = Folder::peek(&path).map_err(failure::data)?;
+        let mut only = None;
+        if let Some(name) = self.project {
+            let listed = listed?;
+            let project = listed.find(&name)?.clone();
+            export.restrict_to(&path, &project.invite).map_err(failure::data)?;
+            only = Some((listed, project.key()));
+        }
+        Ok(OpenFolder { path, export, only, lookup: (!self.here_only).then_some(lookup) })
     }
 }

@@ -5,7 +5,7 @@ use manyhands_console::failure::Failure;
 use manyhands_worker::control::{self, ControlError, Request};
 
 use crate::context::Context;
-use crate::control_command::WorkerSelector;
+use crate::selector::WorkerSelector;
 use crate::{consent, running};
 
 /// Allow or forbid pausing and resuming this worker from your page on the project's website

@@ -1,11 +1,12 @@
-//! Stops the worker that runs in a data folder, for the commands that need the folder.
+//! Tells the worker that runs in a data folder about changes, or stops it.
 
 use std::path::Path;
 use std::time::Duration;
 
 use manyhands_console::failure::Failure;
+use manyhands_console::terminal::plain;
 use manyhands_worker::DataFolderError;
-use manyhands_worker::control::{self, Request, Snapshot};
+use manyhands_worker::control::{self, ControlError, Request, Snapshot};
 use manyhands_worker::internal::WorkerFolderError;
 use manyhands_worker::personal_data::{DataError, Folder};
 use tokio::time::{Instant, sleep};
@@ -15,11 +16,76 @@ use crate::failure;
 
 /// Longer than the default time that a worker takes to save its work.
 const STOP_TIMEOUT: Duration = Duration::from_secs(120);
+/// As long as one attempt to connect.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 pub(super) fn too_old() -> Failure {
     Failure::failed("the worker that is running is an older version, which cannot do this")
         .hint("stop it first, with Ctrl-C or `manyhands worker finish`")
+}
+
+/// Makes the folder's worker read the project list. Returns whether one is running.
+pub(super) async fn reload(folder: &Path) -> Result<bool, Failure> {
+    match control::call(folder, Request::Reload).await {
+        Ok(response) if response.starts_with("unknown request") => Err(too_old()),
+        Ok(response) => Ok(response.is_empty()),
+        // A worker that is exiting closes the connection. One that is busy reads the list later.
+        Err(ControlError::NoWorker(_) | ControlError::Silent(_)) => Ok(false),
+        Err(error) => Err(Failure::failed(error)),
+    }
+}
+
+async fn snapshot(folder: &Path) -> Option<Snapshot> {
+    serde_json::from_str(&control::call(folder, Request::Snapshot).await.ok()?).ok()
+}
+
+/// Prints what has become of a project that was added to the running worker.
+pub(super) async fn report_added(
+    folder: &Path,
+    key: &str,
+    context: &Context,
+) -> Result<(), Failure> {
+    let deadline = Instant::now() + CONNECT_TIMEOUT;
+    loop {
+        let mut projects = snapshot(folder).await.unwrap_or_default().projects.into_iter();
+        let project = projects.find(|it| it.key == key);
+        let link = project.as_ref().map(|it| &it.coordinator);
+        let is_known =
+            link.is_some_and(|it| it.is_connected || it.refused.is_some() || it.away.is_some());
+        if is_known || Instant::now() >= deadline {
+            let state =
+                link.map_or_else(|| "see `manyhands worker status`".into(), ToString::to_string);
+            let line = format!("added the project to the running worker; {}", state.trim_end());
+            return context.terminal.line(&plain(&line));
+        }
+        sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Waits until the folder's worker has closed the projects with these keys, which were left.
+pub(super) async fn release(
+    folder: &Path,
+    keys: &[String],
+    context: &Context,
+) -> Result<(), Failure> {
+    if reload(folder).await.is_err() {
+        // An earlier release starts again by itself if it has other projects.
+        stop(folder, context).await;
+        return Ok(());
+    }
+    let deadline = Instant::now() + STOP_TIMEOUT;
+    while Instant::now() < deadline {
+        let is_released = match snapshot(folder).await.filter(|it| !it.governor.is_draining) {
+            Some(snapshot) => snapshot.projects.iter().all(|it| !keys.contains(&it.key)),
+            None => !Folder::open(folder).is_err_and(|error| is_busy(&error)),
+        };
+        if is_released {
+            return Ok(());
+        }
+        sleep(POLL_INTERVAL).await;
+    }
+    Err(Failure::failed("consent is withdrawn, but the worker has not returned its work yet"))
 }
 
 /// Checks that the folder's worker can be stopped.

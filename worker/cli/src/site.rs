@@ -13,7 +13,7 @@ use manyhands_worker::joined_projects;
 use manyhands_worker::personal_data::{CoordinatorLookup, Folder};
 
 use crate::context::Context;
-use crate::control_command::WorkerSelector;
+use crate::selector::WorkerSelector;
 
 /// Sign in to the project's website to see your work and your computers, or add another computer
 #[derive(Debug, Args)]
@@ -38,7 +38,7 @@ impl Site {
         let mut projects: Vec<usize> = snapshot.sites.iter().map(|site| site.number).collect();
         if projects.is_empty() {
             // Request a link anyway, so that the worker explains why there is none.
-            projects.push(0);
+            projects.push(snapshot.projects.first().map_or(0, |project| project.number));
         }
         let mut result = Ok(());
         for project in projects {

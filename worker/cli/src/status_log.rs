@@ -3,19 +3,16 @@
 use std::collections::VecDeque;
 
 use manyhands_console::terminal::{Terminal, plain};
+use manyhands_worker::control::snapshot::ProjectState;
 use manyhands_worker::control::{CoordinatorStatus, Status};
 use tokio::sync::watch;
 
 /// Number of recently announced jobs that are not announced again.
 const RECENT_JOBS_MAX: usize = 8;
 
-/// Prints status changes until the worker exits. `names` are the names of its projects.
-pub(super) async fn print_changes(
-    terminal: Terminal,
-    mut statuses: watch::Receiver<Status>,
-    names: Vec<String>,
-) {
-    let mut log = StatusLog::new(names);
+/// Prints status changes until the worker exits.
+pub(super) async fn print_changes(terminal: Terminal, mut statuses: watch::Receiver<Status>) {
+    let mut log = StatusLog::default();
     while statuses.changed().await.is_ok() {
         let current = statuses.borrow_and_update().clone();
         if log.lines(current).iter().any(|line| terminal.line(line).is_err()) {
@@ -25,31 +22,27 @@ pub(super) async fn print_changes(
     }
 }
 
+#[derive(Default)]
 struct StatusLog {
-    names: Vec<String>,
     previous: Status,
     /// Recently announced jobs, as project index and job name, oldest first.
     recent_jobs: VecDeque<(usize, String)>,
 }
 
 impl StatusLog {
-    fn new(names: Vec<String>) -> Self {
-        Self { names, previous: Status::default(), recent_jobs: VecDeque::new() }
-    }
-
     /// Records the new status, and returns the lines that describe the change.
     fn lines(&mut self, current: Status) -> Vec<String> {
         let mut lines = Vec::new();
         for (index, coordinator) in current.coordinators.iter().enumerate() {
             let previous = self.previous.coordinators.get(index).cloned().unwrap_or_default();
             let line = coordinator_line(&previous, coordinator, current.draining);
-            lines.extend(line.map(|line| format!("{}{line}", self.prefix(index))));
+            lines.extend(line.map(|line| format!("{}{line}", prefix(&current, index))));
         }
         // Announce jobs only, because units change too often.
         for running in current.slots.iter().flatten() {
             let job = (running.project, running.job.clone());
             if !self.recent_jobs.contains(&job) {
-                lines.push(format!("{}computing for {}", self.prefix(job.0), plain(&job.1)));
+                lines.push(format!("{}computing for {}", prefix(&current, job.0), plain(&job.1)));
                 self.recent_jobs.push_back(job);
             }
         }
@@ -68,13 +61,15 @@ impl StatusLog {
         self.previous = current;
         lines
     }
+}
 
-    /// The prefix of a project's lines: its name, if there are several projects.
-    fn prefix(&self, project: usize) -> String {
-        match self.names.get(project) {
-            Some(name) if self.names.len() > 1 => format!("{}: ", plain(name)),
-            _ => String::new(),
-        }
+/// The prefix of a project's lines: its name, if there are several projects.
+fn prefix(status: &Status, project: usize) -> String {
+    let mut all = status.coordinators.iter().enumerate();
+    let has_others = all.any(|(index, it)| index != project && it.state != ProjectState::Leaving);
+    match status.coordinators.get(project) {
+        Some(it) if has_others => format!("{}: ", plain(&it.name)),
+        _ => String::new(),
     }
 }
 
@@ -84,6 +79,11 @@ fn coordinator_line(
     current: &CoordinatorStatus,
     draining: bool,
 ) -> Option<String> {
+    if let Some(reason) = current.state.explain(current.farewell.as_deref()) {
+        // A project that was left before this start needs no mention.
+        let is_old_news = previous.name.is_empty() && current.state == ProjectState::Leaving;
+        return (current.state != previous.state && !is_old_news).then(|| plain(&reason));
+    }
     let moved = current.connected && current.address() != previous.address();
     // Report a refusal even if the worker has never been connected.
     let is_refused = current.refused.is_some() && previous.refused.is_none();
@@ -107,11 +107,6 @@ mod tests {
 
     use super::*;
 
-    fn log(names: &[&str]) -> StatusLog {
-        let names = names.iter().map(|name| (*name).to_owned()).collect();
-        StatusLog::new(names)
-    }
-
     fn connected(address: &str) -> CoordinatorStatus {
         CoordinatorStatus { connected: true, place: address.to_owned(), ..Default::default() }
     }
@@ -123,7 +118,7 @@ mod tests {
 
     #[test]
     fn only_changes_are_printed() {
-        let mut log = log(&["grid:7654"]);
+        let mut log = StatusLog::default();
         let status = Status {
             coordinators: vec![connected("grid:7654")],
             slots: vec![running(0, "primes")],
@@ -139,10 +134,11 @@ mod tests {
 
     #[test]
     fn lines_name_the_project_if_there_are_several() {
-        let mut log = log(&["primes", "stars"]);
+        let mut log = StatusLog::default();
+        let named = |name: &str, status| CoordinatorStatus { name: name.to_owned(), ..status };
         let missing = CoordinatorStatus { away: Some("refused".to_owned()), ..Default::default() };
         let status = Status {
-            coordinators: vec![connected("a:1"), missing],
+            coordinators: vec![named("primes", connected("a:1")), named("stars", missing)],
             slots: vec![running(0, "search"), running(1, "search")],
             ..Status::default()
         };

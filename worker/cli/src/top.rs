@@ -22,7 +22,7 @@ use self::screen::Screen;
 use self::theme::Theme;
 use self::view::View;
 use crate::context::Context;
-use crate::control_command::WorkerSelector;
+use crate::selector::WorkerSelector;
 
 /// Watch this machine's worker live in the terminal
 #[derive(Debug, Args)]

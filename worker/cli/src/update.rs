@@ -4,6 +4,7 @@
 //! - `watch` polls for updates while a worker runs, and `trial` tests a new version.
 
 pub(crate) mod command;
+mod metered;
 pub(crate) mod program;
 pub(crate) mod trial;
 pub(crate) mod watch;
@@ -11,14 +12,17 @@ pub(crate) mod watch;
 use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
+use std::sync::Arc;
 
 use manyhands_console::failure::Failure;
 use manyhands_console::mirror::Mirror;
+use manyhands_net::internal::TrafficMeter;
 use manyhands_net::link::Proxy;
 use manyhands_os::disk;
 use manyhands_release::{Key, Origin, Release, ReleaseError, Version, names};
 use manyhands_worker::config::RawUpdate;
 
+use self::metered::Metered;
 use self::program::{Installed, ProgramError};
 
 /// The size limit of the unpacked executable, several times today's size.
@@ -27,7 +31,7 @@ const PROGRAM_BYTES_MAX: u64 = 1 << 30;
 /// A source of releases, and the key that must have signed them.
 #[derive(Clone, Debug)]
 pub(crate) struct Releases {
-    mirror: Mirror,
+    mirror: Metered,
     key: Key,
 }
 
@@ -44,12 +48,21 @@ impl Releases {
         let origin = Origin::of_this_program();
         let key = raw.key.as_deref().map(str::parse).transpose()?.or_else(|| origin.key.clone());
         match (raw.from.as_deref().or_else(|| origin.update_location()), key) {
-            (Some(from), Some(key)) => Ok(Some(Self { mirror: Mirror::new(from, proxy), key })),
+            (Some(from), Some(key)) => Ok(Some(Self {
+                mirror: Metered { mirror: Mirror::new(from, proxy), traffic: None },
+                key,
+            })),
             _ if raw.from.is_none() && raw.key.is_none() => Ok(None),
             _ => Err(Failure::bad_input(
                 "updates need both a release location (`from`) and a signing key (`key`)",
             )),
         }
+    }
+
+    /// Counts the downloads against a worker's limits, unless they come from a local folder.
+    pub(crate) fn metered(mut self, traffic: &Arc<TrafficMeter>) -> Self {
+        self.mirror.traffic = self.mirror.to_string().contains("://").then(|| Arc::clone(traffic));
+        self
     }
 
     /// Returns the latest release for this machine, if it is newer than `current`. Blocks.

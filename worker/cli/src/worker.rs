@@ -1,7 +1,8 @@
 //! `manyhands worker`: runs the worker, or one of its subcommands.
 
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use clap::{Args, Subcommand};
 use manyhands_console::failure::Failure;
@@ -9,19 +10,22 @@ use manyhands_console::secret::secret_parser;
 use manyhands_console::signals::Signals;
 use manyhands_core::base::quantity;
 use manyhands_core::base::time::Span;
+use manyhands_net::internal::TrafficMeter;
 use manyhands_proto::identity::PublicKey;
 use manyhands_proto::invite::Invite;
 use manyhands_release::Version;
-use manyhands_worker::config::{Config, Mode, ProjectConfig, RawConfig, RawProject, Slots};
-use manyhands_worker::consent::ConsentMethod;
+use manyhands_worker::config::{Config, Mode, RawConfig, Slots};
+use manyhands_worker::consent::{ConsentMethod, project};
 use manyhands_worker::control::Status;
-use manyhands_worker::{SlotProgram, Stop, joined_projects};
+use manyhands_worker::internal::{ProjectList, run_metered};
+use manyhands_worker::{SlotProgram, Stop};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use crate::context::Context;
 use crate::control_command::ControlSubcommand;
 use crate::join::Join;
+use crate::project_set::ProjectSet;
 use crate::settings::{apply_proxy, data_dir, read_config, read_folder_settings, slot_program};
 use crate::status_log::print_changes;
 use crate::update::program::Installed;
@@ -29,7 +33,10 @@ use crate::update::trial::{self, TrialOutcome};
 use crate::update::watch::UpdateChecker;
 #[cfg(windows)]
 use crate::windows;
-use crate::{add, consent, doctor, erase, export, install, leave, page, remote, site};
+use crate::{
+    add, consent, doctor, erase, export, failure, install, leave, page, projects, remote, running,
+    site,
+};
 
 /// Donate this machine's computing time to a grid
 ///
@@ -45,8 +52,8 @@ pub struct Worker {
     #[command(subcommand)]
     command: Option<WorkerCommand>,
     /// Your invite, in quotes. `lan#KEY` finds the coordinator with this key on the local network,
-    /// and `lan` lists the local coordinators. Repeat the option to join several projects, which
-    /// get equal shares unless the settings file says otherwise
+    /// and `lan` lists the local coordinators. It adds to this machine's projects, also while a
+    /// worker is running, and can be repeated
     #[arg(long, value_name = "INVITE", env = "MANYHANDS_INVITE", hide_env_values = true)]
     #[arg(value_parser = secret_parser::<Join>())]
     join: Vec<Join>,
@@ -95,6 +102,8 @@ enum WorkerCommand {
     #[command(flatten)]
     Control(ControlSubcommand),
     Add(Box<add::Add>),
+    Projects(projects::Projects),
+    Share(projects::Share),
     Doctor(doctor::Doctor),
     Page(page::Page),
     Site(site::Site),
@@ -114,6 +123,8 @@ impl Worker {
     pub async fn run(self, context: &Context) -> Result<(), Failure> {
         match self.command {
             Some(WorkerCommand::Add(add)) => Box::pin(add.run(context)).await,
+            Some(WorkerCommand::Projects(projects)) => projects.run(context),
+            Some(WorkerCommand::Share(share)) => Box::pin(share.run(context)).await,
             Some(WorkerCommand::Doctor(doctor)) => Box::pin(doctor.run(context)).await,
             Some(WorkerCommand::Control(command)) => command.run(context).await,
             Some(WorkerCommand::Page(page)) => page.run(context).await,
@@ -137,27 +148,38 @@ impl Worker {
         for join in std::mem::take(&mut self.join) {
             invites.push(join.invite(context.terminal).await?);
         }
-        let raw = self.load_config(invites, context)?;
+        let (raw, set) = self.load_config(invites, context)?;
         apply_proxy(&raw);
         let is_sharing_chosen = raw.peers.mode.is_some();
         let update = raw.update.clone();
         let proxy = raw.proxy.clone();
         let mut config = Config::new(raw).map_err(Failure::bad_input)?;
-        let updates = UpdateChecker::new(&update, proxy.as_ref(), &config.data_dir)?;
+        let traffic = Arc::new(TrafficMeter::default());
+        // Nothing is transferred before the worker has read its limits and sensors.
+        traffic.set_limit(None, true);
+        let updates = UpdateChecker::new(&update, proxy.as_ref(), &config.data_dir, &traffic)?;
         let data = config.data_dir.clone();
-        consent::skip_withdrawn(&mut config, context)?;
+        if has_new_project(&set, &data)? && running::reload(&data).await? {
+            return add_to_running(config, &set, (&slots, yes), context).await;
+        }
+        consent::skip_withdrawn(&mut config, |invite| set.is_joining(invite), context)?;
         let method = consent::require(&config, &slots, yes, context).await?;
         if method == Some(ConsentMethod::PROMPT) && !is_sharing_chosen {
             consent::sharing::choose(&mut config)?;
         }
+        set.store(&data, consent::is_interactive())?;
         let mut signals = Signals::listen()?;
         loop {
-            let computing =
-                compute(config.clone(), slots.clone(), updates.as_ref(), &mut signals, context);
+            let computing = compute(
+                config.clone(),
+                slots.clone(),
+                (updates.as_ref(), &traffic),
+                &mut signals,
+                context,
+            );
             let (installed, version) = match Box::pin(computing).await? {
                 Exit::Update(installed, version) => (installed, version),
-                Exit::Requested if consent::drop_withdrawn(&mut config) => continue,
-                Exit::Requested | Exit::Signalled => return Ok(()),
+                Exit::Stopped => return Ok(()),
             };
             match trial::run(&installed, &data, &mut signals).await? {
                 TrialOutcome::Works => {
@@ -176,18 +198,19 @@ impl Worker {
     }
 
     /// Reads the settings file, and applies the command-line overrides.
-    fn load_config(self, invites: Vec<Invite>, context: &Context) -> Result<RawConfig, Failure> {
+    fn load_config(
+        self,
+        invites: Vec<Invite>,
+        context: &Context,
+    ) -> Result<(RawConfig, ProjectSet), Failure> {
         let mut raw = read_config(self.config.as_deref())?;
         let data = data_dir(self.data, &raw, context)?;
         match self.config {
             Some(path) => raw.settings = Some(path),
             None => raw = read_folder_settings(&data)?,
         }
-        raw.join(invites);
-        if raw.invites().is_empty() {
-            raw.project = joined_projects(&data).into_iter().map(RawProject::new).collect();
-        }
-        raw.allow_native(&self.native).map_err(Failure::bad_input)?;
+        let set = ProjectSet::merge(&mut raw, &data, invites)?;
+        set.allow_native(&mut raw, &self.native)?;
         raw.data_dir = Some(data);
         raw.slots = self.slots.or(raw.slots);
         raw.until_idle = self.until_idle.or(raw.until_idle);
@@ -195,15 +218,45 @@ impl Worker {
         raw.peers.mode = self.peers.or(raw.peers.mode);
         raw.nickname = self.nickname.or(raw.nickname);
         raw.always = self.always.then_some(true).or(raw.always);
-        Ok(raw)
+        Ok((raw, set))
     }
+}
+
+/// Whether the command names a project that the machine does not work for with that invite.
+fn has_new_project(set: &ProjectSet, data: &Path) -> Result<bool, Failure> {
+    let list = ProjectList::read(data).map_err(failure::list)?;
+    let is_active = |invite: &Invite| {
+        list.current().any(|it| it.is_served_by(invite) && !it.is_paused && it.ended.is_none())
+    };
+    Ok(!set.joins.iter().all(is_active))
+}
+
+/// Obtains consent for the new projects, and hands them to the worker that is running.
+async fn add_to_running(
+    mut config: Config,
+    set: &ProjectSet,
+    (slots, yes): (&SlotProgram, bool),
+    context: &Context,
+) -> Result<(), Failure> {
+    config.projects.retain(|project| set.is_joining(&project.invite));
+    if config.projects.iter().any(|it| it.native.is_some() && !set.is_configured(&it.invite)) {
+        let hint = "stop the worker first, or join without --native";
+        return Err(
+            Failure::bad_input("a running worker cannot start to accept native jobs").hint(hint)
+        );
+    }
+    consent::require(&config, slots, yes, context).await?;
+    set.store(&config.data_dir, true)?;
+    running::reload(&config.data_dir).await?;
+    for invite in &set.joins {
+        running::report_added(&config.data_dir, &project(invite), context).await?;
+    }
+    Ok(())
 }
 
 /// Why the worker has stopped.
 enum Exit {
-    /// It has finished, or a command such as `leave` has stopped it.
-    Requested,
-    Signalled,
+    Stopped,
     Update(Installed, Version),
 }
 
@@ -211,18 +264,17 @@ enum Exit {
 async fn compute(
     config: Config,
     slots: SlotProgram,
-    updates: Option<&UpdateChecker>,
+    (updates, traffic): (Option<&UpdateChecker>, &Arc<TrafficMeter>),
     signals: &mut Signals,
     context: &Context,
 ) -> Result<Exit, Failure> {
-    let names = config.projects.iter().map(ProjectConfig::name).collect();
     let (status, status_receiver) = watch::channel(Status::default());
     let (stop_sender, stop_receiver) = watch::channel(Stop::Run);
     // Spawn the worker onto the runtime's threads, so that its events need not wake the main
     // thread.
     let mut task = JoinSet::new();
-    let computing = manyhands_worker::run(config, slots, status, stop_receiver);
-    let printing = print_changes(context.terminal, status_receiver, names);
+    let computing = run_metered(config, slots, (status, stop_receiver), Arc::clone(traffic));
+    let printing = print_changes(context.terminal, status_receiver);
     task.spawn(async move { tokio::join!(computing, printing).0 });
     let stopping = async {
         signals.next().await;
@@ -240,18 +292,15 @@ async fn compute(
     let computing = async { task.join_all().await.into_iter().collect::<Result<(), _>>() };
     tokio::pin!(computing, stopping);
     tokio::select! {
-        result = &mut computing => {
-            result.map_err(Failure::failed)?;
-            Ok(if *stop_sender.borrow() == Stop::Run { Exit::Requested } else { Exit::Signalled })
-        }
-        () = &mut stopping => Ok(Exit::Signalled),
+        result = &mut computing => result.map(|()| Exit::Stopped).map_err(Failure::failed),
+        () = &mut stopping => Ok(Exit::Stopped),
         (installed, version) = update => {
             stop_sender.send_replace(Stop::Drain);
             tokio::select! {
                 result = computing => {
                     result.map(|()| Exit::Update(installed, version)).map_err(Failure::failed)
                 }
-                () = stopping => Ok(Exit::Signalled),
+                () = stopping => Ok(Exit::Stopped),
             }
         }
     }

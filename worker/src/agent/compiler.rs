@@ -19,11 +19,12 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
+use super::slot_commands::SlotCommands;
 use super::throttle::{DutyCycle, Throttle};
 use crate::cache::blocking;
 use crate::control::snapshot::Compiling;
 use crate::isolation;
-use crate::slots::{CompileLimits, InputFile, RunSpec, Slot, SlotCommand, SlotEvent};
+use crate::slots::{CompileLimits, InputFile, RunSpec, Slot, SlotEvent};
 
 /// Smaller modules compile within seconds, so the first slot that runs one compiles it. This
 /// requires that slots can write to the code cache.
@@ -105,24 +106,16 @@ pub(super) struct Compiler {
 
 impl Compiler {
     /// Spawns the task. It starts a process for each module, and stops the process afterwards.
-    pub(super) fn start(mut command: SlotCommand, folder: PathBuf, limits: CompileLimits) -> Self {
+    pub(super) fn start(commands: SlotCommands, folder: PathBuf, limits: CompileLimits) -> Self {
         let (requests, queue) = mpsc::channel(REQUESTS_MAX);
         let (duty_cycle, duty_cycle_rx) = watch::channel(DutyCycle::FULL);
         let (progress_tx, progress) = watch::channel(None);
-        let writer = (!isolation::CAN_NARROW).then(|| {
-            let mut command = command.clone();
-            let compiled_folder = command.compiled_folder.clone();
-            command.allowed_paths_mut().writable.push(compiled_folder);
-            Slot::new(command)
-        });
-        command.allowed_paths_mut().writable.push(folder.clone());
-        let processes = Processes { writer, slot: Slot::new(command) };
         let throttle = Throttle::new(duty_cycle_rx, 0);
         let bytes_per_ms = INITIAL_BYTES_PER_MS;
         let state =
             CompilerTask { throttle, progress_tx, folder, limits, bytes_per_ms, last: None };
         let mut task = JoinSet::new();
-        task.spawn(state.serve(processes, queue));
+        task.spawn(state.serve(commands, queue));
         Self { requests, duty_cycle, progress, task }
     }
 
@@ -170,16 +163,17 @@ struct CompilerTask {
 }
 
 impl CompilerTask {
-    async fn serve(
-        mut self,
-        mut processes: Processes,
-        mut requests: mpsc::Receiver<CompileRequest>,
-    ) {
+    async fn serve(mut self, commands: SlotCommands, mut requests: mpsc::Receiver<CompileRequest>) {
         while let Some(CompileRequest { module, mut done }) = requests.recv().await {
             if self.is_ready(&module) {
                 drop(done.send(Ok(())));
                 continue;
             }
+            let writer = || commands.slot(commands.current().compiled_folder);
+            let mut processes = Processes {
+                writer: (!isolation::CAN_NARROW).then(writer),
+                slot: commands.slot(self.folder.clone()),
+            };
             let outcome = tokio::select! {
                 result = self.compile_and_warm(&mut processes, &module) => Some(result),
                 // The request was cancelled.
@@ -187,7 +181,7 @@ impl CompilerTask {
             };
             self.progress_tx.send_replace(None);
             // Releasing the memory matters more than a faster start for the next module.
-            processes.writer.iter_mut().chain([&mut processes.slot]).for_each(Slot::stop_process);
+            drop(processes);
             self.last = matches!(outcome, Some(Ok(()))).then(|| (module.digest, Instant::now()));
             if let Some(WarmUp { image, .. }) = module.warm_up {
                 blocking(move || touch_and_sweep(&image)).await;

@@ -25,38 +25,44 @@ impl Agent {
     pub(super) fn govern(&mut self) {
         let activity = self.activity();
         let governor = &mut self.machine.governor;
-        self.projects.iter().for_each(|it| governor.record_io(&it.cache, &it.peers));
+        self.projects.values().for_each(|it| governor.record_io(&it.cache, &it.peers));
         let is_save_due = governor.decide(&activity);
         let may_upload = governor.decision.no_network.is_none();
-        self.projects.iter().for_each(|project| project.peers.allow_uploads(may_upload));
+        self.projects.values().for_each(|project| project.peers.allow_uploads(may_upload));
         if is_save_due {
             self.save_state();
         }
         // A draining worker runs at full speed, so that it exits as soon as possible.
-        if self.machine.draining.is_none() {
+        if !self.machine.is_draining {
             self.apply_decision();
             self.release_memory();
         }
     }
 
+    /// Records the traffic since the last decision, so that a restart does not forget it.
+    pub(super) fn govern_traffic(&mut self) {
+        let activity = self.activity();
+        self.machine.governor.decide(&activity);
+    }
+
     /// The worker's current activity, for the governor's time accounting.
     pub(super) fn activity(&self) -> WorkerState {
-        let Machine { assignments, modes, cores, governor, draining, .. } = &self.machine;
+        let Machine { assignments, modes, cores, governor, is_draining, .. } = &self.machine;
         let slots = assignments.iter().zip(modes);
         let running = slots.filter(|(assignment, mode)| assignment.is_some() && mode.is_active());
         let running = u32::try_from(running.count()).unwrap_or(u32::MAX);
         if running > 0 {
             return WorkerState::Computing(running.max(cores.busy()));
         }
-        let any_project = |predicate: fn(&Project) -> bool| self.projects.iter().any(predicate);
+        let any_project = |predicate: fn(&Project) -> bool| self.projects.values().any(predicate);
         // Any connected project may send work, so refusals and outages count only if none is.
         let is_connected = any_project(|project| project.connection.attached.is_some());
         WorkerState::Waiting(match () {
-            () if draining.is_some() || governor.owner_command() == ControlCommand::Finish => {
+            () if *is_draining || governor.owner_command() == ControlCommand::Finish => {
                 Reason::Finishing // completing its units before it shuts down
             }
             () if is_connected && any_project(is_fetching) => Reason::Fetching,
-            () if is_connected => Reason::NoWork,
+            () if is_connected || self.projects.is_empty() => Reason::NoWork,
             () if any_project(|project| project.connection.refusal.is_some()) => Reason::Refused,
             () => Reason::COORDINATOR_UNREACHABLE,
         })
@@ -71,6 +77,11 @@ impl Agent {
             let is_busy = self.machine.assignments[slot].is_some();
             if is_busy {
                 self.machine.last_used[slot] = Instant::now();
+            }
+            let project =
+                self.machine.assignments[slot].and_then(|it| self.projects.get(&it.project));
+            if project.is_some_and(|project| project.drain.is_some()) {
+                continue;
             }
             if self.machine.cores.is_running(&slot) {
                 running += 1;
@@ -106,7 +117,7 @@ impl Agent {
     /// Whether the slot runs a step program. Other programs cannot checkpoint.
     fn can_checkpoint(&self, slot: usize) -> bool {
         let job = self.machine.assignments[slot].and_then(|it| {
-            self.projects[it.project.0].protocol.leases().get(it.replica)?.job.as_ref()
+            self.projects.get(&it.project)?.protocol.leases().get(it.replica)?.job.as_ref()
         });
         job.is_some_and(|job| job.manifest.draft().app.kind == Kind::Step)
     }
@@ -123,7 +134,9 @@ impl Agent {
                 Memory::KEEP_ALL => false,
                 // Evict only the programs that have a checkpoint.
                 Memory::RELEASE_CHECKPOINTED => machine.assignments[slot].is_none_or(|it| {
-                    projects[it.project.0].protocol.checkpoints().newest(it.replica).is_some()
+                    let project = projects.get(&it.project);
+                    project
+                        .is_none_or(|own| own.protocol.checkpoints().newest(it.replica).is_some())
                 }),
                 Memory::RELEASE_ALL => true,
             };

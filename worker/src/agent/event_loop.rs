@@ -4,6 +4,7 @@
 //! slots and sends the pending messages. Downloads, hashing and uploads run as tasks whose results
 //! are events.
 
+use std::collections::BTreeMap;
 use std::task::Poll;
 
 use manyhands_core::base::time::Timestamp;
@@ -14,7 +15,6 @@ use tokio::time::Instant;
 
 use super::machine::ProjectIndex;
 use super::project::{Project, Wakeup};
-use super::runs;
 use super::state::Agent;
 use crate::clock;
 use crate::error::WorkerError;
@@ -35,11 +35,13 @@ impl Agent {
     pub(crate) async fn run(mut self, mut stop: watch::Receiver<Stop>) -> Result<(), WorkerError> {
         let result = self.serve(&mut stop).await;
         self.machine.pool.shutdown().await;
-        for project in &mut self.projects {
-            project.tasks.shutdown().await;
-        }
+        self.govern_traffic();
         self.save_state();
-        let closed: Vec<_> = self.projects.into_iter().map(|it| it.spool.close()).collect();
+        let mut closed = Vec::new();
+        for project in std::mem::take(&mut self.projects).into_values() {
+            closed.push(project.close().await);
+        }
+        self.free_left_projects();
         match result {
             // The spool's own error is more specific than `SpoolStopped`.
             Ok(()) | Err(WorkerError::SpoolStopped(_)) => {
@@ -54,22 +56,38 @@ impl Agent {
     }
 
     async fn serve(&mut self, stop: &mut watch::Receiver<Stop>) -> Result<(), WorkerError> {
+        self.open_projects().await?;
         loop {
             match *stop.borrow_and_update() {
                 Stop::Run if !self.machine.is_stop_sender_dropped => {}
                 Stop::Run | Stop::Drain => self.drain(),
                 Stop::Now => return Ok(()),
             }
+            self.kill_overdue_runs();
             self.obey_remote_commands();
             self.drain_if_finished();
             self.drain_if_idle();
             let polled_at = clock::monotonic();
             self.advance().await?;
-            if self.is_drained() {
+            self.check_admitted()?;
+            if self.apply_list().await {
+                continue;
+            }
+            if self.is_shut_down() {
                 return Ok(());
             }
             self.wait(stop, self.wakes_at(polled_at)).await?;
         }
+    }
+
+    /// Reconciles the open projects with the list. Returns whether anything may have changed.
+    async fn apply_list(&mut self) -> bool {
+        let before = (self.is_outdated, self.projects.len());
+        if let Err(error) = Box::pin(self.reconcile()).await {
+            self.machine.record_error(&error.to_string());
+        }
+        self.is_outdated = false;
+        before != (false, self.projects.len())
     }
 
     /// Waits for one event and handles it.
@@ -78,19 +96,22 @@ impl Agent {
         stop: &mut watch::Receiver<Stop>,
         wakes_at: Option<Instant>,
     ) -> Result<(), WorkerError> {
-        let Self { machine, projects, next_to_poll } = self;
+        let Self { machine, projects, next_to_poll, .. } = self;
         tokio::select! {
             (index, wakeup) = wait_for_any(projects, *next_to_poll) => {
                 *next_to_poll = index.0 + 1;
-                projects[index.0].on_wakeup(wakeup, machine)
+                let project = projects.get_mut(&index);
+                project.map_or(Ok(()), |project| project.on_wakeup(wakeup, machine))
             }
             (slot, event) = machine.pool.next() => {
-                runs::on_slot_event(slot, event, projects, machine);
+                self.on_slot_event(slot, event);
                 Ok(())
             }
             () = machine.tier.finish_compilation() => Ok(()),
             () = machine.governor.due() => {
+                self.follow_list();
                 self.govern();
+                self.preempt();
                 self.report_state();
                 self.publish_snapshot();
                 Ok(())
@@ -103,16 +124,13 @@ impl Agent {
                 machine.is_stop_sender_dropped = changed.is_err();
                 Ok(())
             }
-            () = sleep_until(wakes_at) => {
-                self.kill_overdue_runs();
-                Ok(())
-            }
+            () = sleep_until(wakes_at) => Ok(()),
         }
     }
 
     /// The next timeout of a state machine or of the drain.
     fn wakes_at(&self, polled_at: Timestamp) -> Option<Instant> {
-        let timeouts = self.projects.iter().filter_map(|it| it.protocol.next_timeout(polled_at));
+        let timeouts = self.projects.values().filter_map(|it| it.protocol.next_timeout(polled_at));
         timeouts.map(clock::instant).chain(self.drain_wakes_at()).min()
     }
 
@@ -122,7 +140,7 @@ impl Agent {
         self.fill_slots();
         // A run that could not start has a report now.
         self.perform().await?;
-        self.projects.iter_mut().for_each(Project::send);
+        self.projects.values_mut().for_each(Project::send);
         self.publish_status();
         Ok(())
     }
@@ -130,13 +148,13 @@ impl Agent {
     async fn perform(&mut self) -> Result<(), WorkerError> {
         for index in self.indices() {
             let conditions = self.conditions(index);
-            let project = &mut self.projects[index.0];
+            let Some(project) = self.projects.get_mut(&index) else { continue };
             let decision = &self.machine.governor.decision;
             project.connection.is_data_limited = decision.no_network.is_some();
             project.connection.cores = decision.slots;
             project.protocol.set_cores(decision.slots);
             project.protocol.set_conditions(conditions);
-            self.projects[index.0].perform(&mut self.machine).await?;
+            project.perform(&mut self.machine).await?;
         }
         Ok(())
     }
@@ -147,13 +165,14 @@ impl Agent {
         let decision = &governor.decision;
         let slots = self.slots_for(index);
         let is_finishing = governor.owner_command() == ControlCommand::Finish;
-        let has_no_share = slots == 0 && self.machine.has_several_projects();
+        let has_no_share = slots == 0 && self.projects.len() > 1;
+        let has_ended = self.projects[&index].farewell.is_some();
         // The coordinator refuses the claims of a host that has no verified work.
-        let may_self_assign = self.projects[index.0].credit.has_credit() && !is_finishing;
+        let may_self_assign = self.projects[&index].credit.has_credit() && !is_finishing;
         Conditions {
             slots: (*decision != Decision::NOTHING).then_some(slots),
             offline_slots: if may_self_assign { self.machine.usable_slots() } else { 0 },
-            requests_leases: decision.fetches && !has_no_share,
+            requests_leases: decision.fetches && !has_no_share && !has_ended,
             returns_queue: has_no_share
                 || is_finishing
                 || governor.is_long_pause()
@@ -169,12 +188,15 @@ impl Agent {
 }
 
 /// Waits for the next wakeup of any project, polling from index `first`.
-async fn wait_for_any(projects: &mut [Project], first: usize) -> (ProjectIndex, Wakeup) {
+async fn wait_for_any(
+    projects: &mut BTreeMap<ProjectIndex, Project>,
+    first: usize,
+) -> (ProjectIndex, Wakeup) {
+    let first = projects.keys().filter(|index| index.0 < first).count();
     let mut waits: Vec<_> = projects
-        .iter_mut()
+        .values_mut()
         .map(|it| Box::pin(async move { (it.index, it.wait().await) }))
         .collect();
-    let first = first % waits.len();
     waits.rotate_left(first);
     std::future::poll_fn(|cx| {
         for next in &mut waits {

@@ -3,6 +3,7 @@
 use std::io::ErrorKind;
 
 use manyhands_core::worker::protocol::{Failure, FailureKind};
+use manyhands_sandbox::internal::OVER_DISK_LIMIT;
 use manyhands_sandbox::{HostError, HostErrorKind};
 
 use super::job::JobError;
@@ -26,6 +27,7 @@ pub(super) fn from_job(error: &JobError) -> Failure {
         JobError::Module(_) | JobError::Profile { .. } | JobError::Kind { .. } => {
             FailureKind::Program
         }
+        _ if error.to_string().contains(OVER_DISK_LIMIT) => FailureKind::Declined,
         _ => FailureKind::Host,
     };
     Failure::new(kind, error)
@@ -42,6 +44,7 @@ pub(super) fn from_fetch(error: &FetchError) -> Failure {
 
 pub(super) fn from_run(error: &HostError) -> Failure {
     let kind = match error.kind {
+        _ if error.message.contains(OVER_DISK_LIMIT) => FailureKind::Declined,
         HostErrorKind::Module | HostErrorKind::Input => FailureKind::CacheCorrupt,
         HostErrorKind::Disk => FailureKind::DiskFull,
         HostErrorKind::Checkpoint => FailureKind::BadCheckpoint,
@@ -51,14 +54,20 @@ pub(super) fn from_run(error: &HostError) -> Failure {
 }
 
 pub(super) fn from_output(error: &CacheError) -> Failure {
-    let is_full = matches!(error, CacheError::DiskFull(_));
-    let kind = if is_full { FailureKind::DiskFull } else { FailureKind::Host };
+    let kind = match error {
+        CacheError::DiskFull(_) => FailureKind::DiskFull,
+        CacheError::OverDisk(_) => FailureKind::Declined,
+        _ => FailureKind::Host,
+    };
     Failure { kind, message: format!("cannot store an output: {error}") }
 }
 
 pub(super) fn from_upload(error: &UploadError) -> Failure {
     let kind = match error {
-        UploadError::Interrupted | UploadError::Postponed(_) => FailureKind::Transient,
+        UploadError::Interrupted | UploadError::Postponed(_) | UploadError::Waits => {
+            FailureKind::Transient
+        }
+        UploadError::OverTraffic { .. } => FailureKind::Declined,
         UploadError::Refused(_) | UploadError::Unreadable(_) => FailureKind::CacheCorrupt,
     };
     Failure { kind, message: format!("cannot upload an output: {error}") }
@@ -74,9 +83,10 @@ fn download_kind(error: &DownloadError) -> FailureKind {
 
 fn cache_kind(error: &CacheError) -> FailureKind {
     match error {
-        CacheError::Full { .. } => FailureKind::CacheFull,
+        CacheError::Full { .. } | CacheError::OverDisk(_) => FailureKind::CacheFull,
         CacheError::DiskFull(_) => FailureKind::DiskFull,
         CacheError::Io { .. } => FailureKind::CacheCorrupt,
-        CacheError::TooSmall { .. } => FailureKind::Host,
+        CacheError::TooSmall { .. } | CacheError::OverTraffic { .. } => FailureKind::Declined,
+        CacheError::Postponed => FailureKind::Transient,
     }
 }

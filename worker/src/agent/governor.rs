@@ -1,5 +1,6 @@
 //! Drives the governor: feeds it sensor readings and the time, and saves its statistics.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use manyhands_core::base::time::Span;
@@ -9,6 +10,7 @@ use manyhands_core::worker::governor::reason::Reason;
 use manyhands_core::worker::governor::{
     ControlCommand, Decision, GAP_MAX, Governor, Moment, Spent, WorkerState,
 };
+use manyhands_net::internal::{TrafficLimit, TrafficMeter};
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at};
 
 use crate::cache::Cache;
@@ -28,6 +30,7 @@ const STATS_SAVE_INTERVAL: Duration = Duration::from_secs(300);
 
 /// Limits how much of the daily budgets' usage a crash can lose.
 const USAGE_SAVE_INTERVAL: Duration = Duration::from_secs(10);
+const UNSAVED_BYTES_MAX: u64 = 128 << 10;
 
 /// Load from other programs may be brief, so queued leases are returned only after this long.
 const LONG_PAUSE: Duration = Duration::from_secs(10);
@@ -38,6 +41,7 @@ pub(super) struct GovernorDriver {
     pub(super) core: Governor,
     pub(super) probe: Probe,
     pub(super) decision: Decision,
+    traffic: Arc<TrafficMeter>,
     tick: Interval,
     /// Tracks how often and for how long this machine is free to compute.
     availability: Availability,
@@ -55,13 +59,18 @@ pub(super) struct GovernorDriver {
 
 impl GovernorDriver {
     /// Resumes from the state that the previous process saved.
-    pub(super) fn new(config: &Config, state_files: StateFiles) -> Self {
+    pub(super) fn new(
+        config: &Config,
+        state_files: StateFiles,
+        traffic: Arc<TrafficMeter>,
+    ) -> Self {
         let limits = config.owner.limits;
         let rules = &config.owner.rules;
         let mut core =
             Governor::new(config.machine(), limits, rules.clone(), state_files.read_tally());
         core.set_command(state_files.read_command(), clock::uptime());
         core.set_core_power(config.core_power);
+        core.set_dedicated(config.always);
         let saved_usage = state_files.read_usage();
         if let Some(usage) = saved_usage {
             core.recall(usage); // restores today's budget usage
@@ -73,9 +82,10 @@ impl GovernorDriver {
         let mut tick = interval_at(Instant::now() + first_tick, TICK);
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let availability = state_files.read_availability();
-        Self {
+        let this = Self {
             core,
             probe,
+            traffic,
             decision: Decision::NOTHING,
             tick,
             forecast: availability.forecast(),
@@ -86,7 +96,9 @@ impl GovernorDriver {
             save_stats_at: Instant::now() + STATS_SAVE_INTERVAL,
             saved_usage,
             save_usage_at: Instant::now(),
-        }
+        };
+        this.limit_traffic();
+        this
     }
 
     /// Waits until the next decision is due.
@@ -97,9 +109,9 @@ impl GovernorDriver {
         }
     }
 
-    /// Records a project's network traffic and disk writes since the last call.
+    /// Records a project's exchange with peers and its disk writes since the last call.
     pub(super) fn record_io(&mut self, cache: &Cache, peers: &Peers) {
-        self.core.moved(cache.take_transferred_bytes()); // counts network traffic
+        cache.collect_swarm_bytes();
         self.core.exchanged(peers.take_traffic());
         self.core.wrote(cache.take_written_bytes());
     }
@@ -109,10 +121,16 @@ impl GovernorDriver {
         let readings = self.probe.readings();
         let now = Moment { uptime: clock::uptime(), local: clock::local() };
         self.track_availability(now.uptime);
+        self.core.moved(self.traffic.take());
+        self.traffic.take_postponed().into_iter().for_each(|it| self.core.postpone_upload(it));
         self.decision = self.core.tick(now, &readings, activity);
+        self.limit_traffic();
         let is_paused = self.decision.slots == 0;
         self.paused_since = is_paused.then(|| self.paused_since.unwrap_or_else(Instant::now));
-        if Instant::now() >= self.save_usage_at {
+        let moved = |usage: Option<Spent>| usage.map_or(0, |it| it.moved_bytes);
+        let unsaved_bytes = moved(self.core.spent()).abs_diff(moved(self.saved_usage));
+        let is_much = unsaved_bytes > UNSAVED_BYTES_MAX && self.core.network_left().is_some();
+        if is_much || Instant::now() >= self.save_usage_at {
             self.save_usage();
         }
         let is_due = Instant::now() >= self.save_stats_at;
@@ -120,6 +138,12 @@ impl GovernorDriver {
             self.save_stats_at = Instant::now() + STATS_SAVE_INTERVAL;
         }
         is_due
+    }
+
+    fn limit_traffic(&self) {
+        let limit = |(left_bytes, period_bytes)| TrafficLimit { left_bytes, period_bytes };
+        let is_forbidden = self.decision == Decision::NOTHING || self.decision.no_network.is_some();
+        self.traffic.set_limit(self.core.network_left().map(limit), is_forbidden);
     }
 
     /// Applies new limits and rules, which may need different sensors.

@@ -41,7 +41,9 @@ pub(super) async fn fetch(
     let (replica, index) = (fetch.replica, fetch.replica.unit.index);
     let unit = fetch.job.manifest.unit(index).ok_or(FetchError::NoSuchUnit(index))?;
     let blobs = unit.inputs.iter().map(|(_, blob)| blob).chain(&unit.stdin);
-    source.cache.check_fit(blobs).map_err(DownloadError::from)?;
+    source.cache.check_fit(blobs.clone()).map_err(DownloadError::from)?;
+    let sizes = blobs.map(|blob| (blob.digest, blob.bytes));
+    source.cache.check_download(sizes).map_err(DownloadError::from)?;
     let pin = |digest, bytes| async move {
         match fetch.job.common.get(&digest) {
             Some(pin) => Ok(Arc::clone(pin)),

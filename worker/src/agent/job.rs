@@ -77,6 +77,12 @@ pub(super) async fn load(
     };
     blobs.cache.check_fit(common_artefacts(&manifest))?;
     let sizes: Vec<_> = common_artefacts(&manifest).map(|it| (it.digest, it.bytes)).collect();
+    let is_ready = match &native {
+        Some((it, _)) => it.images.get(version.module, description.is_confidential).is_some(),
+        None => toolchain.prepared.contains(&version.module),
+    };
+    let module = (!is_ready).then_some((version.module, version.module_bytes));
+    blobs.cache.check_download(sizes.iter().copied().chain(module))?;
     let pins = blobs.obtain_all(sizes.clone()).await?;
     let common: BTreeMap<_, _> = sizes.into_iter().map(|(digest, _)| digest).zip(pins).collect();
     let is_confidential = description.is_confidential;

@@ -1,11 +1,13 @@
 //! The state that all projects share: the slots, the governor and the control channel.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use manyhands_core::base::id::ReplicaId;
 use manyhands_core::base::time::Span;
 use manyhands_core::internal::CoreTable;
 use manyhands_core::schedule::share::{Charge, Shares};
+use manyhands_net::internal::TrafficMeter;
 use rand_core::Rng as _;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
@@ -14,17 +16,17 @@ use super::governor::GovernorDriver;
 use super::pilot::Pilot;
 use super::pool::{SlotPool, slot_folder};
 use super::remote_consent::Remote;
+use super::slot_commands::SlotCommands;
 use super::throttle::DutyCycle;
 use super::tier::Tier;
 use crate::clock;
 use crate::config::Config;
 use crate::control::snapshot::LastError;
 use crate::control::{AgentCall, Snapshots, Status};
-use crate::slots::SlotCommand;
 use crate::slots::native::Runner;
 use crate::state_files::StateFiles;
 
-/// A project, by its position in the settings.
+/// A project, by its position among the agent's members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct ProjectIndex(pub(super) usize);
 
@@ -32,7 +34,8 @@ pub(super) struct ProjectIndex(pub(super) usize);
 #[derive(Debug)]
 pub(crate) struct MachineParts {
     pub(crate) config: Config,
-    pub(crate) slot_command: SlotCommand,
+    pub(crate) commands: SlotCommands,
+    pub(crate) traffic: Arc<TrafficMeter>,
     /// Present if a project may run native jobs.
     pub(crate) runner: Option<Runner>,
     pub(crate) missing_isolation: Vec<String>,
@@ -46,6 +49,7 @@ pub(crate) struct MachineParts {
 #[derive(Debug)]
 pub(crate) struct Machine {
     pub(super) config: Config,
+    pub(super) commands: SlotCommands,
     pub(super) pool: SlotPool,
     pub(super) tier: Tier,
     /// The layers of OS-level isolation that slots lack.
@@ -67,7 +71,8 @@ pub(crate) struct Machine {
     /// Fair-share accounts, which decide which project gets the next free slot.
     pub(super) shares: Shares<ProjectIndex>,
     pub(super) is_stop_sender_dropped: bool,
-    pub(super) draining: Option<Drain>,
+    /// Whether the worker is shutting down.
+    pub(super) is_draining: bool,
     pub(super) pilot: Pilot,
     pub(super) governor: GovernorDriver,
     pub(super) remote: Remote,
@@ -76,16 +81,6 @@ pub(crate) struct Machine {
     pub(super) status: watch::Sender<Status>,
     pub(super) snapshots: Snapshots,
     pub(super) last_error: Option<LastError>,
-}
-
-/// The deadlines of a drain in progress.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Drain {
-    /// Programs that are still running at this time are killed.
-    pub(super) kill_at: Instant,
-    pub(super) killed: bool,
-    /// Reports that are undelivered at this time are left for the next start.
-    pub(super) end_at: Instant,
 }
 
 /// Whether the governor lets a slot run.
@@ -113,8 +108,10 @@ pub(super) struct Assignment {
     /// The program's memory limit.
     memory_bytes: u64,
     /// CPU time used so far.
-    cpu_ms: u64,
+    pub(super) cpu_ms: u64,
     charge: Charge,
+    /// Whether it was told to stop at a checkpoint, in favour of another project.
+    pub(super) is_yielding: bool,
     pub(super) state: RunState,
 }
 
@@ -134,7 +131,8 @@ impl Assignment {
         memory_bytes: u64,
         charge: Charge,
     ) -> Self {
-        Self { project, replica, memory_bytes, cpu_ms: 0, charge, state: RunState::Running }
+        let state = RunState::Running;
+        Self { project, replica, memory_bytes, cpu_ms: 0, charge, is_yielding: false, state }
     }
 
     /// Whether this is the live assignment of `replica` in `project`.
@@ -145,19 +143,19 @@ impl Assignment {
 
 impl Machine {
     pub(crate) fn new(parts: MachineParts) -> Self {
-        let MachineParts { config, slot_command, runner, slots_folder, .. } = parts;
+        let MachineParts { config, commands, runner, slots_folder, .. } = parts;
         let slots = config.slots.get() as usize;
         let mut process_id = [0; 16];
         clock::seeded_rng().fill_bytes(&mut process_id);
         Self {
             pool: SlotPool::start(
-                &slot_command,
+                &commands,
                 runner,
                 &slots_folder,
                 slots,
                 config.slot_memory_bytes,
             ),
-            tier: Tier::new(&config, &slot_command, &parts.missing_isolation),
+            tier: Tier::new(&config, &commands, &parts.missing_isolation),
             missing_isolation: parts.missing_isolation,
             process_id,
             assignments: vec![None; slots],
@@ -166,23 +164,20 @@ impl Machine {
             cores: CoreTable::default(),
             memory_slots: None,
             slots_folder,
-            programs_folder: slot_command.compiled_folder,
+            programs_folder: commands.current().compiled_folder,
+            commands,
             shares: Shares::default(),
             is_stop_sender_dropped: false,
-            draining: None,
+            is_draining: false,
             last_error: None,
             pilot: Pilot::default(),
             remote: Remote::load(parts.state_files.clone()),
-            governor: GovernorDriver::new(&config, parts.state_files),
+            governor: GovernorDriver::new(&config, parts.state_files, parts.traffic),
             requests: parts.requests,
             config,
             status: parts.status,
             snapshots: parts.snapshots,
         }
-    }
-
-    pub(super) fn has_several_projects(&self) -> bool {
-        self.config.projects.len() > 1
     }
 
     /// Lets a slot run at the allowed duty cycle, and polls the sensors at the fast rate.
@@ -231,6 +226,19 @@ impl Machine {
                 self.free(slot);
             }
         }
+    }
+
+    /// Releases all slots of a project.
+    pub(super) fn abandon_project(&mut self, project: ProjectIndex) {
+        let runs = self.assignments.iter().flatten().filter(|it| it.project == project);
+        let replicas: Vec<_> = runs.map(|assignment| assignment.replica).collect();
+        replicas.into_iter().for_each(|replica| self.abandon(project, replica));
+    }
+
+    /// The slots that a project occupies.
+    pub(super) fn slots_of(&self, project: ProjectIndex) -> Vec<usize> {
+        let is_its = |slot: &usize| self.assignments[*slot].is_some_and(|it| it.project == project);
+        (0..self.assignments.len()).filter(is_its).collect()
     }
 
     /// Removes the files that a failed or killed run left behind.

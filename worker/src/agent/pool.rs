@@ -12,9 +12,10 @@ use tokio::task::JoinSet;
 
 use super::compiler::Compiler;
 use super::run_spec::Spec;
+use super::slot_commands::SlotCommands;
 use super::throttle::{DutyCycle, Throttle};
 use crate::slots::native::{Control, NativeSpec, Runner};
-use crate::slots::{CompileLimits, RunSpec, Slot, SlotCommand, SlotEvent};
+use crate::slots::{CompileLimits, RunSpec, Slot, SlotEvent};
 
 /// Capacity of a slot's command queue, which must hold a run followed by a drain and a kill.
 const COMMANDS_MAX: usize = 4;
@@ -43,7 +44,7 @@ pub(super) struct SlotPool {
 impl SlotPool {
     /// Spawns the slots' tasks. `memory_bytes` limits the compiler. Processes start on demand.
     pub(super) fn start(
-        slot_command: &SlotCommand,
+        slot_commands: &SlotCommands,
         runner: Option<Runner>,
         slots_folder: &Path,
         slots: usize,
@@ -53,8 +54,6 @@ impl SlotPool {
         let (mut tasks, runner) = (JoinSet::new(), runner.map(Arc::new));
         let senders = (0..slots).map(|index| {
             let (command_tx, commands) = mpsc::channel(COMMANDS_MAX);
-            let mut slot_command = slot_command.clone();
-            slot_command.allowed_paths_mut().writable.push(slot_folder(slots_folder, index));
             let (duty_cycle, receiver) = watch::channel(DutyCycle::FULL);
             let throttle = Throttle::new(receiver, index);
             let task = SlotTask {
@@ -64,13 +63,13 @@ impl SlotPool {
                 events: sender.clone(),
                 runner: runner.clone(),
             };
-            tasks.spawn(task.serve(Slot::new(slot_command)));
+            tasks.spawn(task.serve(slot_commands.clone(), slot_folder(slots_folder, index)));
             (command_tx, duty_cycle)
         });
         let (commands, duty_cycles) = senders.unzip();
         let compiler_folder = slot_folder(slots_folder, slots);
         let limits = CompileLimits { memory_bytes, threads: slots };
-        let compiler = Compiler::start(slot_command.clone(), compiler_folder, limits);
+        let compiler = Compiler::start(slot_commands.clone(), compiler_folder, limits);
         Self { commands, duty_cycles, events, tasks, compiler }
     }
 
@@ -131,10 +130,14 @@ struct SlotTask {
 
 impl SlotTask {
     /// Executes commands until the pool is dropped.
-    async fn serve(mut self, mut slot: Slot) {
+    async fn serve(mut self, slot_commands: SlotCommands, folder: PathBuf) {
+        let mut slot = slot_commands.slot(folder.clone());
         while let Some(command) = self.commands.recv().await {
             match command {
                 PoolCommand::Run(spec) => {
+                    if !slot_commands.is_current(&slot) {
+                        slot = slot_commands.slot(folder.clone());
+                    }
                     let has_pool = match spec {
                         Spec::Sandboxed(spec) => self.run(&mut slot, &spec).await,
                         Spec::Native(spec) => self.run_native(*spec).await,

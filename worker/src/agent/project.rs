@@ -7,6 +7,9 @@ use bytes::Bytes;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::base::id::ReplicaId;
 use manyhands_core::base::key::Key;
+use manyhands_core::base::text::sanitise;
+use manyhands_core::base::time::{Span, Timestamp};
+use manyhands_core::internal::Interruptions;
 use manyhands_core::worker::protocol::{self, Action, Event, Protocol, RunEvent};
 use manyhands_proto::identity::Identity;
 use manyhands_proto::invite::Invite;
@@ -14,6 +17,8 @@ use manyhands_proto::v1::coordinator_message::Message;
 use manyhands_proto::{convert, v1};
 use rand_core::Rng as _;
 use tokio::sync::{mpsc, watch};
+use tokio::task::JoinSet;
+use tokio::time::Instant;
 
 use super::connection::Connection;
 use super::credit::CreditTracker;
@@ -28,21 +33,23 @@ use super::tasks::{Finished, TaskRunner};
 use crate::cache::Cache;
 use crate::clock;
 use crate::config::Config;
-use crate::data_folder::coordinator_name;
+use crate::data_folder::{ProjectFolder, coordinator_name};
 use crate::error::WorkerError;
 use crate::link::{LinkEvent, SessionError};
 use crate::peers::Peers;
-use crate::spool::{Progress, Restored, Spool, SpoolStopped};
+use crate::project_folders::state_files;
+use crate::projects::{self, ProjectParts};
+use crate::spool::{Progress, Spool, SpoolError, SpoolStopped};
 use crate::state_files::StateFiles;
+
+const WORK_GAP_MAX: Span = Span::seconds(5);
+const FAREWELL_CHARS_MAX: usize = 250;
 
 /// One project's state machine and its I/O resources.
 #[derive(Debug)]
 pub(super) struct Project {
     pub(super) index: ProjectIndex,
-    /// The name in the settings, or else the coordinator's address.
-    pub(super) name: String,
-    /// Its weight among the machine's projects.
-    pub(super) share: u32,
+    pub(super) invite: Invite,
     pub(super) protocol: Protocol<Native>,
     pub(super) connection: Connection,
     pub(super) tasks: TaskRunner,
@@ -53,32 +60,34 @@ pub(super) struct Project {
     pub(super) science: Science,
     pub(super) credit: CreditTracker,
     pub(super) state_files: StateFiles,
-    /// Total CPU time of finished runs.
-    pub(super) computed_ms: u64,
-    invite: Invite,
+    pub(super) interruptions: Interruptions,
+    pub(super) opened_at: Timestamp,
+    pub(super) drain: Option<Drain>,
+    /// Whether the coordinator has accepted the invite since the project was opened.
+    pub(super) has_enrolled: bool,
+    /// Why the coordinator will never enrol this host with this invite.
+    pub(super) rejection: Option<SessionError>,
+    /// Whether another machine is connected with the same key.
+    pub(super) is_copied: bool,
+    /// The operator's message that the project has ended, until the list has it.
+    pub(super) farewell: Option<String>,
+    had_work_at: Option<Timestamp>,
     capabilities: v1::Capabilities,
     identity: Identity,
     was_enrolled: bool,
     link: mpsc::Receiver<LinkEvent>,
+    /// The link, and the exchange with peers.
+    network: JoinSet<()>,
     durable: watch::Receiver<Progress>,
 }
 
-/// The arguments of [`Project::open`].
-#[derive(Debug)]
-pub(crate) struct ProjectParts {
-    pub(crate) invite: Invite,
-    pub(crate) name: String,
-    pub(crate) share: u32,
-    pub(crate) capabilities: v1::Capabilities,
-    pub(crate) native: Option<NativeAllowance>,
-    pub(crate) identity: Identity,
-    pub(crate) cache: Cache,
-    pub(crate) peers: Peers,
-    pub(crate) spool: Spool,
-    /// The spool's contents at startup.
-    pub(crate) restored: Restored,
-    pub(crate) state_files: StateFiles,
-    pub(crate) link: mpsc::Receiver<LinkEvent>,
+/// The deadlines of a drain in progress.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Drain {
+    /// Programs that are still running at this time are killed; `None` once they were.
+    pub(super) kill_at: Option<Instant>,
+    /// Reports that are undelivered at this time are left for the next start.
+    pub(super) end_at: Instant,
 }
 
 /// Why a project woke up.
@@ -92,13 +101,16 @@ pub(super) enum Wakeup {
 }
 
 impl Project {
+    /// Recovers the project's earlier state, and connects.
     pub(super) async fn open(
         index: ProjectIndex,
+        (invite, folder): (&Invite, &ProjectFolder),
         parts: ProjectParts,
+        native: Option<NativeAllowance>,
         config: &Config,
     ) -> Result<Self, WorkerError> {
-        let ProjectParts { invite, name, share, capabilities, identity, cache, peers, .. } = parts;
-        let ProjectParts { native, spool, restored, state_files, link, .. } = parts;
+        let ProjectParts { capabilities, identity, cache, peers, spool, restored, dialer } = parts;
+        let (state_files, mut network) = (state_files(folder), JoinSet::new());
         let was_enrolled = restored.enrolment.is_some();
         let recovered = recovery::recover(restored, &cache, &identity).await?;
         let config = protocol::Config {
@@ -110,11 +122,12 @@ impl Project {
         };
         Ok(Self {
             index,
-            name,
-            share,
+            invite: invite.clone(),
+            link: projects::connect(dialer, peers.clone(), &mut network),
+            network,
             protocol: Protocol::new(&config, recovered, clock::monotonic()),
             connection: Connection::new(),
-            tasks: TaskRunner::new(cache.clone(), identity.clone(), native),
+            tasks: TaskRunner::new(cache.clone(), identity.clone(), native, state_files.clone()),
             cache,
             peers,
             durable: spool.durable(),
@@ -123,13 +136,26 @@ impl Project {
             science: Science::default(),
             credit: CreditTracker::load(&state_files),
             state_files,
-            computed_ms: 0,
-            invite,
+            interruptions: Interruptions::default(),
+            opened_at: clock::monotonic(),
+            drain: None,
+            has_enrolled: false,
+            rejection: None,
+            is_copied: false,
+            farewell: None,
+            had_work_at: None,
             capabilities,
             identity,
             was_enrolled,
-            link,
         })
+    }
+
+    /// Stops its tasks, and commits its spool.
+    pub(super) async fn close(mut self) -> Result<(), SpoolError> {
+        self.tasks.shutdown().await;
+        self.network.shutdown().await;
+        self.peers.shut_down().await;
+        self.spool.close()
     }
 
     /// Waits for I/O. Cancel-safe.
@@ -151,7 +177,7 @@ impl Project {
         machine: &mut Machine,
     ) -> Result<(), WorkerError> {
         match wakeup {
-            Wakeup::Link(event) => self.on_link(event, machine)?,
+            Wakeup::Link(event) => self.on_link(event, machine),
             Wakeup::Task(finished) => self.on_task(finished, machine),
             Wakeup::Spool(progress) => {
                 let Progress { last_durable, error } = progress?;
@@ -175,6 +201,7 @@ impl Project {
         let now = clock::monotonic();
         let peers = PeerAdapter { identity: &self.identity, peers: &self.peers };
         self.protocol.choose_units(&peers, now);
+        self.interruptions.retain(|replica| self.protocol.leases().is_open(replica));
         while let Some(action) = self.protocol.poll_action(now) {
             match action {
                 Action::Persist(change) => drop(self.spool.append(change.into()).await?),
@@ -217,6 +244,15 @@ impl Project {
         self.protocol.leases().open() > 0 || is_delivering
     }
 
+    /// Whether the project has work, or had some a moment ago. So it keeps its position in the
+    /// stride order while its next leases are on their way.
+    pub(super) fn is_active(&mut self, now: Timestamp) -> bool {
+        if self.has_work() {
+            self.had_work_at = Some(now);
+        }
+        self.had_work_at.is_some_and(|at| now.since(at) <= WORK_GAP_MAX)
+    }
+
     /// The memory limit of the lease that would start next, if the machine has cores for one. None
     /// starts while undelivered outputs exceed the cache's limit.
     pub(super) fn next_memory_bytes(&self, machine: &Machine) -> Option<u64> {
@@ -231,12 +267,6 @@ impl Project {
     /// Whether nothing is left to compute or to report.
     pub(super) fn is_empty(&self) -> bool {
         self.protocol.leases().iter().next().is_none() && self.protocol.is_delivered()
-    }
-
-    /// The name to display. One in the settings takes precedence over the project's own.
-    pub(super) fn title(&self) -> String {
-        let own = self.science.name().filter(|_| self.name == self.invite.endpoint().to_string());
-        own.unwrap_or_else(|| self.name.clone())
     }
 
     /// The address of the connected coordinator, or else the invite's address.
@@ -258,11 +288,11 @@ impl Project {
         self.handle(Event::Finished(id, result));
     }
 
-    fn on_link(&mut self, event: LinkEvent, machine: &mut Machine) -> Result<(), WorkerError> {
+    fn on_link(&mut self, event: LinkEvent, machine: &mut Machine) {
         match event {
             LinkEvent::Enrolled(host) => {
                 tracing::info!(host, "enrolled with the coordinator");
-                self.was_enrolled = true;
+                (self.was_enrolled, self.has_enrolled, self.rejection) = (true, true, None);
                 // Its owner can then sign in even if the host is never admitted.
                 self.state_files.write_address(&self.invite);
                 self.handle(Event::Enrolled(coordinator_name(&self.invite), host));
@@ -282,26 +312,21 @@ impl Project {
                 machine.pilot.on_connected();
                 self.state_files.write_address(&self.invite);
                 self.handle(Event::Connected((&attached.welcome).into()));
+                let farewell = attached.welcome.farewell.as_deref();
+                self.farewell = farewell.map(|text| sanitise(text, FAREWELL_CHARS_MAX));
                 self.science.attach(attached.channel.clone());
                 self.connection.attach(attached);
             }
             LinkEvent::Message(message) => self.on_message(message, machine),
-            // Another machine is connected with the same key.
-            LinkEvent::Detached(SessionError::Copied) => {
-                return Err(WorkerError::Copied(self.index.0));
-            }
+            LinkEvent::Detached(SessionError::Copied) => self.is_copied = true,
             LinkEvent::Detached(reason) => {
                 self.handle(Event::Disconnected);
                 self.connection.detach(&reason);
                 self.science.detach();
                 self.site.detach();
-                // With several projects the worker continues, and its status shows the refusal.
-                if !machine.has_several_projects() && !self.was_enrolled && reason.is_permanent() {
-                    return Err(WorkerError::Refused(Box::new(reason)));
-                }
+                self.rejection = (!self.was_enrolled && reason.is_permanent()).then_some(reason);
             }
         }
-        Ok(())
     }
 
     fn on_message(&mut self, message: Message, machine: &Machine) {

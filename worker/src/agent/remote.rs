@@ -21,7 +21,7 @@ impl Agent {
     /// Follows the commands that coordinators have sent, as far as they are allowed.
     pub(super) fn obey_remote_commands(&mut self) {
         for index in self.indices() {
-            let action = self.projects[index.0].site.command.take();
+            let action = self.projects.get_mut(&index).and_then(|it| it.site.command.take());
             let Some(action) = action.filter(|_| self.machine.remote.is_allowed()) else {
                 continue;
             };
@@ -53,7 +53,7 @@ impl Agent {
             };
             status = v1::RemoteStatus { state: headline.code, detail, can_resume };
         }
-        for project in &mut self.projects {
+        for project in self.projects.values_mut() {
             let attached = project.connection.attached.as_ref();
             let Some(attached) = attached.filter(|it| it.welcome.has_remote_control) else {
                 continue;

@@ -3,6 +3,7 @@
 use manyhands_core::worker::governor::ControlCommand;
 use manyhands_core::worker::governor::hours::Day;
 
+use super::machine::ProjectIndex;
 use super::project::Project;
 use super::state::Agent;
 use crate::clock;
@@ -13,7 +14,8 @@ use crate::internal::CommandRequest;
 impl Agent {
     pub(super) fn on_request(&mut self, AgentCall { request, reply }: AgentCall) {
         if let AgentRequest::Control(Request::Site { project }) = request
-            && let Some(Project { connection, site, .. }) = self.projects.get_mut(project)
+            && let Some(Project { connection, site, .. }) =
+                self.projects.get_mut(&ProjectIndex(project))
             && let Some(attached) = &connection.attached
         {
             return site.request_login_link(attached.channel.clone(), reply);
@@ -21,7 +23,7 @@ impl Agent {
         let response = match request {
             AgentRequest::Control(request) => self.respond(request),
             AgentRequest::Media { project, reply } => {
-                let media = self.projects.get(project).map(|project| Media {
+                let media = self.projects.get(&ProjectIndex(project)).map(|project| Media {
                     coordinator: project.connection.attached.as_ref().map(|it| it.channel.clone()),
                     preview: project.science.preview(),
                 });
@@ -46,8 +48,10 @@ impl Agent {
             Request::Snapshot | Request::Watch => self.snapshot_json(),
             Request::Log { days } => self.daily_log(days),
             Request::Peers => {
-                let view = |it: &Project| it.peers.view(it.name.clone(), it.cache.direct_bytes());
-                let views: Vec<_> = self.projects.iter().map(view).collect();
+                let view = |it: &Project| {
+                    it.peers.view(self.members[it.index.0].name(), it.cache.direct_bytes())
+                };
+                let views: Vec<_> = self.projects.values().map(view).collect();
                 serde_json::to_string(&views).unwrap_or_default()
             }
             // A command from the machine's owner.
@@ -64,6 +68,10 @@ impl Agent {
             Request::Remote(is_allowed) => {
                 self.machine.remote.allow(is_allowed);
                 self.report_state();
+                String::new()
+            }
+            Request::Reload => {
+                self.follow_list();
                 String::new()
             }
             Request::Stop => {

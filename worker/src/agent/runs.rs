@@ -1,14 +1,9 @@
 //! Starts runs in free slots, and turns slot events into state machine events.
-//!
-//! `core/src/schedule/share.rs` decides which project gets a free slot.
-
-use std::collections::BTreeSet;
 
 use manyhands_core::base::id::ReplicaId;
 use manyhands_core::base::time::Span;
-use manyhands_core::internal::RunDuration;
 use manyhands_core::internal::tier::Disposition;
-use manyhands_core::schedule::share;
+use manyhands_core::internal::{RunDuration, SLICE_MIN, TimeUsed};
 use manyhands_core::worker::protocol::{Failure, FailureKind, RunEvent};
 use manyhands_sandbox::{Outcome, RunReport};
 
@@ -19,31 +14,23 @@ use super::resources::Native;
 use super::run_spec::Spec;
 use super::state::Agent;
 use super::{failure, run_spec};
+use crate::clock;
 use crate::slots::SlotEvent;
-
-/// Assumed run time until a project's first run has ended.
-const RUN_TIME_GUESS: Span = Span::minutes(1);
 
 impl Agent {
     /// Starts a ready replica in each free slot. One that waits for memory is not overtaken, so
     /// that small programs cannot starve it.
     pub(super) fn fill_slots(&mut self) {
-        if self.machine.draining.is_some() {
+        if self.machine.is_draining {
             return;
         }
         // Displaced runs get the free cores first, and a new run may displace others.
         self.apply_displacement();
-        let Self { machine, projects, .. } = self;
-        let indices = |projects: &[Project], matches: &dyn Fn(&Project) -> bool| {
-            projects.iter().filter(|it| matches(it)).map(|it| it.index).collect::<BTreeSet<_>>()
-        };
-        // Tell the fair-share scheduler which projects have work.
-        machine.shares.set_active(&indices(projects, &Project::has_work));
-        while let Some(slot) = machine.assignments.iter().position(Option::is_none)
-            && let ready = indices(projects, &|it| it.next_memory_bytes(machine).is_some())
-            && let Some(index) = machine.shares.next(ready)
-            && machine.has_memory_for(projects[index.0].next_memory_bytes(machine))
-            && start_run(slot, &mut projects[index.0], machine)
+        while let next = self.next_project()
+            && let Some(slot) = self.machine.assignments.iter().position(Option::is_none)
+            && let Some(project) = next.and_then(|index| self.projects.get_mut(&index))
+            && self.machine.has_memory_for(project.next_memory_bytes(&self.machine))
+            && start_run(slot, project, &mut self.machine)
         {}
         self.apply_displacement();
     }
@@ -54,17 +41,29 @@ impl Agent {
         }
     }
 
-    /// The number of slots for which a project should hold leases.
-    pub(super) fn slots_for(&self, index: ProjectIndex) -> u32 {
-        let others = self.projects.iter().filter(|other| other.index != index && other.has_work());
-        let other_shares: Vec<u32> = others.map(|other| other.share).collect();
-        share::slots_for(self.projects[index.0].share, &other_shares, self.machine.usable_slots())
-    }
-
     /// Whether a project requested its leases for more slots than its programs' memory allows.
     pub(super) fn has_surplus(&self, index: ProjectIndex) -> bool {
-        let protocol = &self.projects[index.0].protocol;
+        let protocol = &self.projects[&index].protocol;
         self.machine.memory_slots.is_some_and(|slots| protocol.has_surplus(slots))
+    }
+
+    /// Forwards a slot's event to the project whose replica occupies the slot.
+    pub(super) fn on_slot_event(&mut self, slot: usize, event: SlotEvent) {
+        let Some(assignment) = self.machine.assignments[slot] else { return };
+        if let SlotEvent::Ended(run) = &event {
+            let computed_ms = &mut self.members[assignment.project.0].computed_ms;
+            *computed_ms = computed_ms.saturating_add(run.usage.cpu_ms);
+        }
+        match self.projects.get_mut(&assignment.project) {
+            Some(project) if assignment.state != RunState::Abandoned => {
+                on_run_event(slot, event, project, &mut self.machine);
+            }
+            _ if matches!(event, SlotEvent::Ended(_) | SlotEvent::Killed) => {
+                self.machine.clear_folder(slot);
+                self.machine.free(slot);
+            }
+            _ => {}
+        }
     }
 }
 
@@ -78,7 +77,9 @@ fn start_run(slot: usize, project: &mut Project, machine: &mut Machine) -> bool 
     machine.resume(slot);
     match run_spec::build(&run, &slot_folder(&machine.slots_folder, slot), &machine.config) {
         Ok(mut spec) => {
-            let expected = project.protocol.run_time().average().unwrap_or(RUN_TIME_GUESS);
+            // A longer run is charged as it proceeds.
+            let expected =
+                project.protocol.run_time().average().unwrap_or(SLICE_MIN).min(SLICE_MIN);
             let charge = machine.shares.begin(&project.index, expected);
             let draft = run.job.manifest.draft();
             let memory_bytes =
@@ -96,23 +97,9 @@ fn start_run(slot: usize, project: &mut Project, machine: &mut Machine) -> bool 
     true
 }
 
-/// Forwards a slot's event to the project whose replica occupies the slot.
-pub(super) fn on_slot_event(
-    slot: usize,
-    event: SlotEvent,
-    projects: &mut [Project],
-    machine: &mut Machine,
-) {
+fn on_run_event(slot: usize, event: SlotEvent, project: &mut Project, machine: &mut Machine) {
     let Some(assignment) = &mut machine.assignments[slot] else { return };
-    let project = &mut projects[assignment.project.0];
-    let replica = assignment.replica;
-    if assignment.state == RunState::Abandoned {
-        if matches!(event, SlotEvent::Ended(_) | SlotEvent::Killed) {
-            machine.clear_folder(slot);
-            machine.free(slot);
-        }
-        return;
-    }
+    let Assignment { replica, is_yielding, .. } = *assignment;
     let event = match event {
         SlotEvent::Started { step } => {
             if step > 0 {
@@ -126,7 +113,7 @@ pub(super) fn on_slot_event(
             if machine.tier.on_progress(slot, Span(cpu_ms)) {
                 machine.pool.drain(slot);
             }
-            RunEvent::Progress(ppm, Span(cpu_ms))
+            RunEvent::Progress(ppm, project.interruptions.used(replica).cpu.plus(Span(cpu_ms)))
         }
         SlotEvent::Profile(profile) => return machine.tier.on_profile(slot, profile),
         SlotEvent::Checkpointed(checkpointed) => {
@@ -139,12 +126,12 @@ pub(super) fn on_slot_event(
             return project.science.set_preview(replica.unit.job, preview);
         }
         SlotEvent::Killed => RunEvent::Stopped,
-        SlotEvent::Ended(run) => {
+        SlotEvent::Ended(mut run) => {
             assignment.state = RunState::StoringOutputs;
             machine.record_cpu_time(slot, run.usage.cpu_ms);
-            project.computed_ms = project.computed_ms.saturating_add(run.usage.cpu_ms);
-            project.on_run(replica, RunDuration(Span(run.usage.wall_ms)));
-            final_event(slot, run, (project, replica), machine)
+            let disposition = machine.tier.on_ended(slot, &mut run);
+            record_time(&mut run, is_yielding, (project, replica));
+            final_event(slot, (run, disposition), (project, replica), machine)
         }
     };
     if matches!(event, RunEvent::Stopped | RunEvent::Failed(_)) {
@@ -153,14 +140,28 @@ pub(super) fn on_slot_event(
     project.on_run(replica, event);
 }
 
+/// Adds the time of a lease's earlier runs, which were preempted, to its last one.
+fn record_time(run: &mut RunReport, is_yielding: bool, (project, id): (&mut Project, ReplicaId)) {
+    let earlier = project.interruptions.used(id);
+    let (cpu, wall) = (Span(run.usage.cpu_ms), Span(run.usage.wall_ms));
+    let total = TimeUsed { cpu: earlier.cpu.plus(cpu), wall: earlier.wall.plus(wall) };
+    (run.usage.cpu_ms, run.usage.wall_ms) = (total.cpu.0, total.wall.0);
+    match project.protocol.leases().get(id) {
+        Some(lease) if is_yielding && matches!(run.outcome, Outcome::Drained(_)) => {
+            project.interruptions.record(&lease.grant.lease, total, clock::monotonic());
+        }
+        _ => project.on_run(id, RunDuration(total.wall)),
+    }
+}
+
 /// The event that ends a run for its state machine.
 fn final_event(
     slot: usize,
-    mut run: RunReport,
+    (run, disposition): (RunReport, Disposition),
     (project, replica): (&mut Project, ReplicaId),
     machine: &mut Machine,
 ) -> RunEvent<Native> {
-    let event = match (machine.tier.on_ended(slot, &mut run), &run.outcome) {
+    let event = match (disposition, &run.outcome) {
         (Disposition::Resume, _) => return RunEvent::Stopped,
         (Disposition::Repeat, _) => RunEvent::Failed(Failure::new(FailureKind::Optimised, &"")),
         (Disposition::Accept, Outcome::HostError(error)) => {

@@ -9,14 +9,16 @@ use manyhands_core::worker::self_assign::is_unnumbered;
 use manyhands_proto::identity::PublicKey;
 
 use super::headline::effort;
-use super::machine::{Assignment, SlotMode};
+use super::machine::{Assignment, ProjectIndex, SlotMode};
+use super::member::Standing;
 use super::project::Project;
 use super::state::Agent;
 use crate::clock;
 use crate::control::snapshot::{
-    Backlog, Coordinator, DaySummary, GovernorSummary, Network, OwnerCommand, ProjectSummary,
-    Sensor, Sharing, Slot, SlotState, Snapshot, VERSION, Work,
+    Backlog, Coordinator, Credit, DaySummary, GovernorSummary, Network, OwnerCommand,
+    ProjectSummary, Sensor, Sharing, Slot, SlotState, Snapshot, VERSION, Work,
 };
+use crate::project_folders::state_files;
 
 impl Agent {
     /// Publishes a snapshot if there are any watchers.
@@ -34,11 +36,16 @@ impl Agent {
     pub(super) fn snapshot(&self) -> Snapshot {
         let governor = &self.machine.governor.core;
         let (today_bytes, day_max_bytes) = governor.network_today();
+        let (month_bytes, month_max_bytes) = governor.network_this_month();
         let sensors =
             governor.sensor_values().into_iter().map(|(name, value)| Sensor { name, value });
-        let projects: Vec<_> = self.projects.iter().map(|it| self.project_summary(it)).collect();
+        let projects: Vec<_> = self.shown_projects().map(|it| self.project_summary(it)).collect();
         let first = projects.first().cloned().unwrap_or_default();
-        let sites = self.projects.iter().filter_map(|it| it.site.summary(it.index.0, &it.title()));
+        let sites = self
+            .projects
+            .values()
+            .filter_map(|it| it.site.summary(it.index.0, &self.title(it.index)));
+        let ignores_user = self.machine.config.always || !governor.detects_user();
         let assignments = &self.machine.assignments;
         let busy = (0..assignments.len()).filter(|slot| assignments[*slot].is_some());
         Snapshot {
@@ -46,7 +53,8 @@ impl Agent {
             at_ms: clock::now().0,
             nickname: self.machine.config.nickname.clone(),
             headline: self.headline(),
-            effort: effort(&self.machine.config.owner.limits).to_owned(),
+            effort: effort(&self.machine.config.owner.limits, ignores_user).to_owned(),
+            ignores_user,
             allows_remote: self.machine.remote.is_allowed(),
             coordinator: first.coordinator,
             governor: self.governor_summary(),
@@ -57,10 +65,10 @@ impl Agent {
             compiling: self.machine.pool.compiler.progress(),
             tier: self.machine.tier.summary(busy),
             sensors: sensors.collect(),
-            blind: governor.inactive_rules(),
+            blind: [self.machine.governor.probe.problems(), governor.inactive_rules()].concat(),
             missing_isolation: self.machine.missing_isolation.clone(),
             last_error: self.machine.last_error.clone(),
-            network: Network { today_bytes, day_max_bytes },
+            network: Network { today_bytes, day_max_bytes, month_bytes, month_max_bytes },
             sharing: Some(self.sharing_summary()),
             credit: projects.iter().map(|project| project.credit).sum(),
             projects,
@@ -69,16 +77,41 @@ impl Agent {
         }
     }
 
-    fn project_summary(&self, project: &Project) -> ProjectSummary {
+    /// The joined projects, and those that are still being left.
+    pub(super) fn shown_projects(&self) -> impl Iterator<Item = ProjectIndex> {
+        (0..self.members.len()).map(ProjectIndex).filter(|index| {
+            self.members[index.0].standing == Standing::Joined || self.projects.contains_key(index)
+        })
+    }
+
+    fn project_summary(&self, index: ProjectIndex) -> ProjectSummary {
+        let member = &self.members[index.0];
+        let (place, away) = (member.listed.address(), member.error.clone());
+        let closed = ProjectSummary {
+            name: member.name(),
+            title: member.listed.title(),
+            key: member.listed.key(),
+            number: index.0,
+            state: member.state(),
+            farewell: member.listed.ended.clone(),
+            share: member.listed.share(),
+            computed_ms: member.computed_ms,
+            coordinator: Coordinator { place, away, ..Coordinator::default() },
+            ..ProjectSummary::default()
+        };
+        let Some(project) = self.projects.get(&index) else {
+            let total_micro = member.folder.as_ref().and_then(|it| state_files(it).read_credit());
+            return ProjectSummary {
+                credit: Credit { total_micro, since_start_micro: 0 },
+                ..closed
+            };
+        };
         let assignments = self.machine.assignments.iter().flatten();
-        let assignments = assignments.filter(|assignment| assignment.project == project.index);
+        let assignments = assignments.filter(|assignment| assignment.project == index);
         let running: Vec<_> = assignments.map(|assignment| assignment.replica.unit.job).collect();
         ProjectSummary {
-            name: project.name.clone(),
-            title: project.title(),
             science: project.science.showcases(&running),
             preview: project.science.preview_serial(),
-            share: project.share,
             coordinator: Coordinator {
                 place: project.address(),
                 is_connected: project.connection.attached.is_some(),
@@ -87,8 +120,8 @@ impl Agent {
             },
             slots: running.len(),
             units: project.protocol.leases().open(),
-            computed_ms: project.computed_ms,
             credit: project.credit.summary(),
+            ..closed
         }
     }
 
@@ -97,7 +130,7 @@ impl Agent {
         let governor = &self.machine.governor;
         let tally = governor.core.tally();
         let no_network = governor.decision.no_network.as_ref();
-        let summaries = self.projects.iter().map(|it| it.peers.summary(tally, no_network));
+        let summaries = self.projects.values().map(|it| it.peers.summary(tally, no_network));
         summaries.reduce(Sharing::merge).unwrap_or_default()
     }
 
@@ -116,13 +149,13 @@ impl Agent {
                 ControlCommand::Snooze(remaining) => OwnerCommand::Snooze { left_ms: remaining.0 },
                 ControlCommand::Finish => OwnerCommand::Finish,
             },
-            is_draining: self.machine.draining.is_some(),
+            is_draining: self.machine.is_draining,
         }
     }
 
     fn backlog(&self) -> Backlog {
         let count =
-            |counter: fn(&Project) -> usize| self.projects.iter().map(counter).sum::<usize>();
+            |counter: fn(&Project) -> usize| self.projects.values().map(counter).sum::<usize>();
         Backlog {
             units: count(|project| project.protocol.leases().open())
                 .saturating_sub(self.machine.busy_slots()),
@@ -130,7 +163,7 @@ impl Agent {
             reports: count(|project| project.protocol.leases().ended()),
             chosen: count(|project| project.protocol.unclaimed()),
             reported: self.machine.status.borrow().reported,
-            computed_ms: self.projects.iter().map(|project| project.computed_ms).sum(),
+            computed_ms: self.members.iter().map(|member| member.computed_ms).sum(),
         }
     }
 
@@ -148,12 +181,12 @@ impl Agent {
 
     fn work(&self, slot: usize) -> Option<Work> {
         let Assignment { project, replica, .. } = self.machine.assignments[slot]?;
-        let project = &self.projects[project.0];
+        let project = self.projects.get(&project)?;
         let entry = project.protocol.leases().get(replica)?;
         let description = project.protocol.jobs().description(replica.unit.job)?;
         let draft = entry.job.as_ref()?.manifest.draft();
         Some(Work {
-            project: project.title(),
+            project: self.title(project.index),
             replica: replica.to_string(),
             job: draft.name.clone(),
             description: draft.description.clone(),

@@ -31,6 +31,7 @@ impl BlobSource {
         &self,
         blobs: Vec<(Digest, u64)>,
     ) -> Result<Vec<Arc<Pin>>, DownloadError> {
+        self.cache.check_download(blobs.iter().copied())?;
         let mut pins = Vec::with_capacity(blobs.len());
         for batch in blobs.chunk_by(|a, b| a.1.max(b.1) <= WHOLE_BYTES_MAX) {
             let downloads =

@@ -1,46 +1,73 @@
 //! The agent's state, and how it is restored and saved across restarts.
 
-use super::machine::{Machine, ProjectIndex};
-use super::project::{Project, ProjectParts};
-use crate::error::WorkerError;
+use std::collections::BTreeMap;
+use std::fmt;
 
-#[derive(Debug)]
+use manyhands_proto::invite::Invite;
+
+use super::job::NativeAllowance;
+use super::machine::{Machine, ProjectIndex};
+use super::member::Member;
+use super::project::Project;
+use crate::project_list::ListWatcher;
+use crate::projects::ProjectOpener;
+
+/// Returns what the owner allows a project's native jobs.
+pub(crate) type NativeAllowances = Box<dyn Fn(&Invite) -> Option<NativeAllowance> + Send + Sync>;
+
 pub(crate) struct Agent {
     pub(super) machine: Machine,
-    /// In the order of the settings; never empty.
-    pub(super) projects: Vec<Project>,
+    /// Every project that this process has seen in the list, starting with those of the settings.
+    pub(super) members: Vec<Member>,
+    /// The members that are open.
+    pub(super) projects: BTreeMap<ProjectIndex, Project>,
+    pub(super) opener: ProjectOpener,
+    pub(super) native_allowance: NativeAllowances,
+    pub(super) watcher: ListWatcher,
+    /// Whether `projects` may differ from what the list asks for.
+    pub(super) is_outdated: bool,
     /// The project to poll first next time, so that a busy project cannot starve the others.
     pub(super) next_to_poll: usize,
 }
 
 impl Agent {
-    /// Recovers the previous process's state. Must run before anything else reserves cache space.
-    pub(crate) async fn open(
-        mut machine: Machine,
-        parts: Vec<ProjectParts>,
-    ) -> Result<Self, WorkerError> {
-        let mut projects = Vec::new();
-        for (index, parts) in parts.into_iter().enumerate() {
-            let project = Project::open(ProjectIndex(index), parts, &machine.config).await?;
-            // A project's lead is the CPU time that it has received beyond its fair share.
-            machine.shares.set(project.index, project.share, project.state_files.read_lead());
-            projects.push(project);
+    pub(crate) fn new(machine: Machine, opener: ProjectOpener, native: NativeAllowances) -> Self {
+        let (members, projects, watcher, is_outdated, next_to_poll) = Default::default();
+        let native_allowance = native;
+        Self {
+            machine,
+            members,
+            projects,
+            opener,
+            native_allowance,
+            watcher,
+            is_outdated,
+            next_to_poll,
         }
-        Ok(Self { machine, projects, next_to_poll: 0 })
     }
 
-    pub(super) fn indices(&self) -> impl Iterator<Item = ProjectIndex> + use<> {
-        (0..self.projects.len()).map(ProjectIndex)
+    /// The open projects.
+    pub(super) fn indices(&self) -> Vec<ProjectIndex> {
+        self.projects.keys().copied().collect()
+    }
+
+    /// A project's name for display.
+    pub(super) fn title(&self, index: ProjectIndex) -> String {
+        self.members[index.0].listed.title()
     }
 
     /// Saves the statistics, credit and fair-share positions for the next process.
     pub(super) fn save_state(&self) {
         self.machine.governor.save();
-        for Project { index, credit, state_files, .. } in &self.projects {
+        for Project { index, credit, state_files, .. } in self.projects.values() {
             credit.save(state_files);
-            if self.machine.has_several_projects() {
-                state_files.write_lead(self.machine.shares.ahead(index));
-            }
+            state_files.write_lead(self.machine.shares.ahead(index));
         }
+    }
+}
+
+impl fmt::Debug for Agent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Agent").field("members", &self.members).finish_non_exhaustive()
     }
 }

@@ -4,6 +4,7 @@ use manyhands_core::worker::governor::Decision;
 use manyhands_core::worker::protocol::Phase;
 
 use super::machine::{Assignment, ProjectIndex, SlotMode};
+use super::member::Member;
 use super::project::Project;
 use super::state::Agent;
 use crate::control::{CoordinatorStatus, GovernorStatus, Running};
@@ -11,16 +12,19 @@ use crate::control::{CoordinatorStatus, GovernorStatus, Running};
 impl Agent {
     /// Updates the status, and notifies watchers if it changed.
     pub(super) fn publish_status(&self) {
-        let draining = self.machine.draining.is_some();
+        let draining = self.machine.is_draining;
         let open: usize =
-            self.projects.iter().map(|project| project.protocol.leases().open()).sum();
+            self.projects.values().map(|project| project.protocol.leases().open()).sum();
         let waiting = open.saturating_sub(self.machine.busy_slots());
         self.machine.status.send_if_modified(|status| {
             let mut changed = status.draining != draining;
             (status.draining, status.waiting) = (draining, waiting);
-            status.coordinators.resize_with(self.projects.len(), Default::default);
-            for (entry, project) in status.coordinators.iter_mut().zip(&self.projects) {
-                changed |= update_coordinator(entry, project);
+            status.coordinators.resize_with(self.members.len(), Default::default);
+            for (index, (entry, member)) in
+                status.coordinators.iter_mut().zip(&self.members).enumerate()
+            {
+                changed |=
+                    update_coordinator(entry, member, self.projects.get(&ProjectIndex(index)));
             }
             status.slots.resize(self.machine.assignments.len(), None);
             for (slot, entry) in status.slots.iter_mut().enumerate() {
@@ -39,8 +43,8 @@ impl Agent {
         match (entry.as_mut(), assignment) {
             // Most events only advance the progress.
             (Some(entry), Some(assignment)) if is_same(assignment, entry) => {
-                let lease =
-                    self.projects[assignment.project.0].protocol.leases().get(assignment.replica);
+                let project = self.projects.get(&assignment.project);
+                let lease = project.and_then(|it| it.protocol.leases().get(assignment.replica));
                 let progress_ppm =
                     lease.map_or(0, |it| it.estimated_ppm(it.cpu).unwrap_or(it.progress_ppm));
                 let current = (progress_ppm, self.machine.modes[slot] != SlotMode::Running);
@@ -71,7 +75,7 @@ impl Agent {
 
     fn running_replica(&self, slot: usize) -> Option<Running> {
         let Assignment { project, replica, .. } = self.machine.assignments[slot]?;
-        let lease = self.projects[project.0].protocol.leases().get(replica)?;
+        let lease = self.projects.get(&project)?.protocol.leases().get(replica)?;
         let job = lease.job.as_ref()?.manifest.draft().name.clone();
         let progress_ppm = lease.progress_ppm;
         let stopped = self.machine.modes[slot] != SlotMode::Running;
@@ -81,14 +85,22 @@ impl Agent {
 }
 
 /// Updates a coordinator's status. Returns whether it changed.
-fn update_coordinator(entry: &mut CoordinatorStatus, project: &Project) -> bool {
-    let attached = project.connection.attached.as_ref();
+fn update_coordinator(
+    entry: &mut CoordinatorStatus,
+    member: &Member,
+    project: Option<&Project>,
+) -> bool {
+    let connection = project.map(|project| &project.connection);
+    let attached = connection.and_then(|it| it.attached.as_ref());
     let current = CoordinatorStatus {
         connected: attached.is_some(),
         place: attached
             .map_or_else(|| entry.address().to_owned(), |attached| attached.endpoint.to_string()),
-        refused: project.connection.refusal.clone(),
-        away: project.connection.outage.clone(),
+        refused: connection.and_then(|it| it.refusal.clone()),
+        away: connection.and_then(|it| it.outage.clone()),
+        name: member.listed.title(),
+        state: member.state(),
+        farewell: member.listed.ended.clone(),
     };
     let changed = *entry != current;
     *entry = current;

@@ -25,8 +25,9 @@ use super::outputs::{self, OutputOptions};
 use super::resources::Native;
 use super::source::BlobSource;
 use super::{failure, fault, inputs};
-use crate::cache::{self, Cache, Pin, UploadError};
+use crate::cache::{self, Cache, Pin, UploadError, Urgency};
 use crate::link::Attached;
+use crate::state_files::StateFiles;
 
 pub(super) type TaskResult = Result<TaskOutput<Native>, Failure>;
 
@@ -52,14 +53,20 @@ pub(super) struct TaskRunner {
     identity: Identity,
     prepared: PreparedModules,
     native: Option<Arc<NativeAllowance>>,
+    state_files: StateFiles,
     set: JoinSet<Finished>,
     running: BTreeMap<TaskId, AbortHandle>,
 }
 
 impl TaskRunner {
-    pub(super) fn new(cache: Cache, identity: Identity, native: Option<NativeAllowance>) -> Self {
+    pub(super) fn new(
+        cache: Cache,
+        identity: Identity,
+        native: Option<NativeAllowance>,
+        state_files: StateFiles,
+    ) -> Self {
         let (prepared, set, running) = Default::default();
-        Self { cache, identity, prepared, native: native.map(Arc::new), set, running }
+        Self { cache, identity, prepared, native: native.map(Arc::new), state_files, set, running }
     }
 
     /// Starts a task. Returns its result if it needed no I/O.
@@ -101,8 +108,12 @@ impl TaskRunner {
                 };
                 self.store_outputs(replica, job, *run, options)
             }
-            Task::UploadCheckpoint(replica, _, blob) => upload(channel(), replica, vec![blob]),
-            Task::UploadOutputs(replica, blobs) => upload(channel(), replica, blobs),
+            Task::UploadCheckpoint(replica, _, blob) => {
+                upload(channel(), replica, vec![blob], Urgency::Optional)
+            }
+            Task::UploadOutputs(replica, blobs) => {
+                upload(channel(), replica, blobs, Urgency::Required)
+            }
             ReuploadTask(digests) => resupply(channel(), self.cache.clone(), digests),
         };
         let finished = move |result| Finished { id, result, frees_slot };
@@ -130,6 +141,7 @@ impl TaskRunner {
                         && let Some(program) = job.program()
                     {
                         program.record_in(&mut self.prepared);
+                        self.state_files.add_programs(&program.file_ids());
                     }
                     return Some(finished);
                 }
@@ -226,11 +238,16 @@ fn fetch_inputs(fetch: Fetch<Native>, source: impl FnOnce(bool) -> BlobSource) -
     }))
 }
 
-fn upload(channel: Option<Channel>, replica: ReplicaId, blobs: Vec<Arc<Pin>>) -> Execution {
+fn upload(
+    channel: Option<Channel>,
+    replica: ReplicaId,
+    blobs: Vec<Arc<Pin>>,
+    urgency: Urgency,
+) -> Execution {
     let uploaded = async move {
         let channel = channel.ok_or(UploadError::Interrupted)?;
         for blob in blobs {
-            cache::upload(&channel, &blob).await?;
+            cache::upload(&channel, &blob, urgency).await?;
         }
         Ok(TaskOutput::Uploaded)
     };
@@ -247,7 +264,7 @@ fn resupply(channel: Option<Channel>, cache: Cache, digests: Vec<Digest>) -> Exe
         for digest in digests {
             if let Some(channel) = &channel
                 && let Ok(Some(pin)) = cache.find(digest).await
-                && let Err(error) = cache::upload(channel, &pin).await
+                && let Err(error) = cache::upload(channel, &pin, Urgency::Optional).await
             {
                 tracing::debug!(%digest, %error, "cannot upload a file that the coordinator lost");
             }

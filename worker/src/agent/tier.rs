@@ -16,11 +16,12 @@ use tokio::time::Instant;
 
 use self::compilation::{Compilation, Compiled};
 use super::resources::Native;
+use super::slot_commands::SlotCommands;
 use super::throttle::DutyCycle;
 use crate::config::Config;
 use crate::slots::tier::code_file;
 use crate::slots::tier::requirements::{availability, find_clang};
-use crate::slots::{RunSpec, SlotCommand, TierMode};
+use crate::slots::{RunSpec, TierMode};
 
 /// The modules whose samples are kept, which is about what the cache of compiled code holds.
 const MODULES_MAX: usize = 32;
@@ -59,15 +60,15 @@ pub(super) struct Tier {
 impl Tier {
     pub(super) fn new(
         config: &Config,
-        command: &SlotCommand,
+        commands: &SlotCommands,
         missing_isolation: &[String],
     ) -> Self {
         Self {
             setting: config.optimising_tier.then(|| availability(missing_isolation.is_empty())),
             modules: BTreeMap::new(),
             runs: vec![None; config.slots.get() as usize],
-            compilation: Compilation::new(command.clone(), config.slot_memory_bytes),
-            cache: command.compiled_folder.clone(),
+            compilation: Compilation::new(commands.clone(), config.slot_memory_bytes),
+            cache: commands.current().compiled_folder,
             generations: 0,
         }
     }

@@ -45,7 +45,7 @@ pub(crate) enum DownloadError {
 impl DownloadError {
     /// Whether a later retry may succeed.
     pub(crate) fn is_transient(&self) -> bool {
-        matches!(self, Self::Interrupted(_))
+        matches!(self, Self::Interrupted(_) | Self::Cache(CacheError::Postponed))
     }
 }
 

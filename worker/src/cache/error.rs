@@ -4,7 +4,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use manyhands_core::base::size::Size;
+use manyhands_net::internal::Shortage;
 use manyhands_os::advice;
+use manyhands_sandbox::internal::OVER_DISK_LIMIT;
 use tonic::Code;
 
 /// Why the cache cannot store a blob. These are all host errors.
@@ -40,6 +42,33 @@ pub enum CacheError {
         /// The underlying error.
         source: io::Error,
     },
+    /// The owner's limit on traffic leaves too little for a download.
+    #[error(
+        "the unit needs {needed} of network traffic, but this machine's daily or monthly limit \
+         leaves {left}"
+    )]
+    OverTraffic {
+        /// The size of the downloads, with their headers.
+        needed: Size,
+        /// What the limit leaves.
+        left: Size,
+    },
+    /// The owner's limit on disk space leaves too little for a blob of this size.
+    #[error("cannot store a file of {0}: {OVER_DISK_LIMIT}")]
+    OverDisk(Size),
+    /// A download may not start yet.
+    #[error("a download waits for this machine's limits on network traffic")]
+    Postponed,
+}
+
+pub(super) fn shortage_error(shortage: Shortage) -> CacheError {
+    match shortage {
+        Shortage::Busy => CacheError::Postponed,
+        Shortage::Limit { needed_bytes, limit } => {
+            let left = Size(limit.left_bytes.try_into().unwrap_or(0));
+            CacheError::OverTraffic { needed: Size(needed_bytes), left }
+        }
+    }
 }
 
 /// Whether a failed call may succeed if it is retried unchanged.

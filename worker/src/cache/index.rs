@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::error::CacheError;
 use super::name::Name;
+use crate::disk_quota::blob_space;
 
 /// How much of a blob is on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,6 +104,25 @@ impl Index {
         self.bytes_max
     }
 
+    pub(super) fn set_bytes_max(&mut self, bytes_max: u64) {
+        self.bytes_max = bytes_max;
+    }
+
+    /// The size that is counted for a blob, which may be incomplete.
+    pub(super) fn bytes_of(&self, name: Name) -> Option<u64> {
+        self.entries.get(&name).map(|entry| entry.bytes)
+    }
+
+    pub(super) fn is_complete(&self, name: Name) -> bool {
+        self.entries
+            .get(&name)
+            .is_some_and(|it| matches!(it.state, State::Unverified | State::Verified))
+    }
+
+    pub(super) fn disk_bytes(&self) -> u64 {
+        blob_space(self.bytes, self.entries.len())
+    }
+
     pub(super) fn is_over_limit(&self) -> bool {
         self.bytes > self.bytes_max
     }
@@ -119,8 +139,18 @@ impl Index {
 
     /// Removes and returns the least recently used blobs until the cache is within its limit.
     pub(super) fn trim(&mut self) -> Vec<(Name, State)> {
+        self.remove_while(Self::is_over_limit)
+    }
+
+    /// Removes and returns the least recently used blobs until `bytes` of the disk are free.
+    pub(super) fn shrink(&mut self, bytes: u64) -> Vec<(Name, State)> {
+        let target = self.disk_bytes().saturating_sub(bytes);
+        self.remove_while(|index| index.disk_bytes() > target)
+    }
+
+    fn remove_while(&mut self, is_too_large: impl Fn(&Self) -> bool) -> Vec<(Name, State)> {
         let mut victims = Vec::new();
-        while self.is_over_limit()
+        while is_too_large(self)
             && let Some((_, name)) = self.unused.pop_first()
         {
             victims.extend(self.remove(name));

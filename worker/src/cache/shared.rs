@@ -8,6 +8,8 @@ use std::{fs, io, mem};
 
 use bytes::Bytes;
 use manyhands_core::base::digest::Digest;
+use manyhands_core::base::size::Size;
+use manyhands_net::internal::TrafficMeter;
 use manyhands_os::disk;
 use manyhands_swarm::Swarm;
 use tokio::sync::Mutex as AsyncMutex;
@@ -16,16 +18,31 @@ use super::error::{CacheError, io_error};
 use super::files::blocking;
 use super::index::{Index, State};
 use super::name::Name;
+use crate::disk_quota::{DiskGrant, DiskQuota};
+
+/// The owner's limits, which the caches of all projects share.
+#[derive(Clone, Debug)]
+pub(crate) struct Quotas {
+    pub(crate) disk: Arc<DiskQuota>,
+    pub(crate) traffic: Arc<TrafficMeter>,
+}
+
+#[cfg(test)]
+impl Quotas {
+    pub(crate) fn unlimited() -> Self {
+        let disk = Arc::new(DiskQuota::new(Path::new("/nonexistent"), u64::MAX));
+        Self { disk, traffic: Arc::default() }
+    }
+}
 
 #[derive(Debug)]
 pub(super) struct Shared {
+    pub(super) quotas: Quotas,
     pub(super) root: PathBuf,
     index: Mutex<Index>,
     download_locks: Mutex<BTreeMap<Name, Arc<AsyncMutex<()>>>>,
-    /// Blob bytes uploaded or downloaded directly since the counter was last taken.
+    /// Total blob bytes sent and received.
     pub(super) transferred_bytes: AtomicU64,
-    /// The transferred bytes that have been taken for the governor.
-    pub(super) taken_bytes: AtomicU64,
     /// Total bytes downloaded directly from the coordinator.
     pub(super) direct_bytes: AtomicU64,
     /// `None` if peer sharing is off.
@@ -43,16 +60,15 @@ pub(crate) struct Pin {
 }
 
 impl Shared {
-    pub(super) fn new(root: PathBuf, index: Index, swarm: Option<Swarm>) -> Self {
-        let (download_locks, transferred_bytes, taken_bytes, direct_bytes, written_bytes) =
-            Default::default();
+    pub(super) fn new(root: PathBuf, index: Index, swarm: Option<Swarm>, quotas: Quotas) -> Self {
+        let (download_locks, transferred_bytes, direct_bytes, written_bytes) = Default::default();
         let index = Mutex::new(index);
         Self {
             root,
             index,
             download_locks,
             transferred_bytes,
-            taken_bytes,
+            quotas,
             direct_bytes,
             swarm,
             written_bytes,
@@ -68,6 +84,19 @@ impl Shared {
 
     /// Reserves space for a blob that is about to be written, and pins it.
     pub(super) fn reserve(self: &Arc<Self>, name: Name, bytes: u64) -> Result<Pin, CacheError> {
+        self.index().check_capacity(name, bytes)?;
+        let _space = self.reserve_disk(name, bytes)?;
+        self.admit(name, bytes)
+    }
+
+    /// The space for the part of a blob that the index does not count yet.
+    fn reserve_disk(&self, name: Name, bytes: u64) -> Result<DiskGrant, CacheError> {
+        let missing = bytes.saturating_sub(self.index().bytes_of(name).unwrap_or(0));
+        self.quotas.disk.reserve_blob(missing).map_err(|_full| CacheError::OverDisk(Size(bytes)))
+    }
+
+    /// Like [`reserve`](Self::reserve), for a blob that is already on the disk.
+    pub(super) fn admit(self: &Arc<Self>, name: Name, bytes: u64) -> Result<Pin, CacheError> {
         let mut index = self.index();
         index.check_capacity(name, bytes)?;
         index.reserve(name, bytes);
@@ -76,8 +105,18 @@ impl Shared {
         Ok(Pin { shared: Arc::clone(self), name, bytes })
     }
 
-    /// Like [`reserve`](Self::reserve), but may exceed the size limit.
+    /// Like [`reserve`](Self::reserve), but may exceed the cache's own limit.
     pub(super) fn reserve_output(
+        self: &Arc<Self>,
+        name: Name,
+        bytes: u64,
+    ) -> Result<Pin, CacheError> {
+        let _space = self.reserve_disk(name, bytes)?;
+        self.admit_output(name, bytes)
+    }
+
+    /// Like [`admit`](Self::admit), but may exceed the cache's own limit.
+    pub(super) fn admit_output(
         self: &Arc<Self>,
         name: Name,
         bytes: u64,
@@ -90,6 +129,13 @@ impl Shared {
     pub(super) fn trim(&self) {
         let victims = self.index().trim();
         self.evict(victims);
+    }
+
+    /// Evicts about `bytes` of unused blobs, and returns the disk space that the rest take.
+    pub(super) fn shrink(&self, bytes: u64) -> u64 {
+        let victims = self.index().shrink(bytes);
+        self.evict(victims);
+        self.index().disk_bytes()
     }
 
     pub(super) fn evict(&self, victims: Vec<(Name, State)>) {

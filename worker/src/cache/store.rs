@@ -15,12 +15,13 @@ use manyhands_os::disk;
 use manyhands_swarm::{Blob, Swarm};
 
 use super::download::{DownloadError, download};
-use super::error::{CacheError, io_error};
+use super::error::{CacheError, io_error, shortage_error};
 use super::files::{blocking, hash_file, scan, write_blob};
 use super::index::{Index, State};
 use super::name::Name;
 use super::pieces::{self, Origin, blob_error};
-use super::shared::{Pin, Shared};
+use super::shared::{Pin, Quotas, Shared};
+use crate::disk_quota::DiskQuota;
 
 /// A handle to the cache. Clones share the same cache.
 #[derive(Clone, Debug)]
@@ -34,21 +35,19 @@ pub(crate) struct Cache {
 type Reserve = fn(&Arc<Shared>, Name, u64) -> Result<Pin, CacheError>;
 
 impl Cache {
-    /// Returns the blob bytes sent and received since the last call.
-    pub(crate) fn take_transferred_bytes(&self) -> u64 {
-        let swarm_bytes = self.shared.swarm.as_ref().map_or(0, Swarm::take_transferred_bytes);
-        let bytes =
-            self.shared.transferred_bytes.swap(0, Ordering::Relaxed).saturating_add(swarm_bytes);
-        self.shared.taken_bytes.fetch_add(bytes, Ordering::Relaxed);
-        bytes
+    /// Adds the swarm's traffic to [`transferred_bytes`](Self::transferred_bytes).
+    pub(crate) fn collect_swarm_bytes(&self) {
+        let bytes = self.shared.swarm.as_ref().map_or(0, Swarm::take_transferred_bytes);
+        self.shared.transferred_bytes.fetch_add(bytes, Ordering::Relaxed);
     }
 
-    /// Total blob bytes sent and received. The swarm's count once they have been taken.
+    /// Total blob bytes sent and received.
     pub(crate) fn transferred_bytes(&self) -> u64 {
-        let Shared { taken_bytes, transferred_bytes, .. } = &*self.shared;
-        taken_bytes
-            .load(Ordering::Relaxed)
-            .saturating_add(transferred_bytes.load(Ordering::Relaxed))
+        self.shared.transferred_bytes.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn disk(&self) -> &Arc<DiskQuota> {
+        &self.shared.quotas.disk
     }
 
     /// Total bytes downloaded directly from the coordinator, outside a swarm.
@@ -67,6 +66,7 @@ impl Cache {
         root: &Path,
         bytes_max: u64,
         swarm: Option<Swarm>,
+        quotas: Quotas,
     ) -> Result<Self, CacheError> {
         let mut index = Index::new(bytes_max);
         let new = root.join("new");
@@ -79,10 +79,18 @@ impl Cache {
             scan(&dir, state, &mut index)?;
         }
         fs::create_dir_all(&new).map_err(|source| io_error(&new, source))?;
-        let shared = Shared::new(root.to_owned(), index, swarm);
+        let shared = Arc::new(Shared::new(root.to_owned(), index, swarm, quotas));
         shared.clear_outboards()?;
         shared.trim();
-        Ok(Self { shared: Arc::new(shared), is_confidential: false })
+        let weak = Arc::downgrade(&shared);
+        shared.quotas.disk.add_cache(Box::new(move |bytes| Some(weak.upgrade()?.shrink(bytes))));
+        Ok(Self { shared, is_confidential: false })
+    }
+
+    /// Changes the size limit, and evicts what exceeds it or the disk quota.
+    pub(crate) fn set_limit(&self, bytes_max: u64) {
+        self.shared.index().set_bytes_max(bytes_max);
+        self.trim();
     }
 
     /// The handle for the blobs of a job.
@@ -142,6 +150,9 @@ impl Cache {
         if let Some(pin) = self.get(digest).await? {
             return Ok(pin);
         }
+        let partial = self.shared.path(State::Partial, self.name(digest)).metadata();
+        let missing = bytes.saturating_sub(partial.map_or(0, |it| it.len()));
+        let _traffic = self.shared.quotas.traffic.reserve(missing).map_err(shortage_error)?;
         let pin = self.shared.reserve(self.name(digest), bytes)?;
         // Peers may have the blob even when no coordinator is connected.
         let use_swarm = !self.is_confidential
@@ -180,6 +191,19 @@ impl Cache {
         self.check_size(distinct.into_values().fold(0, u64::saturating_add))
     }
 
+    /// Fails if the limit on traffic leaves too little for those of these blobs that are missing.
+    pub(crate) fn check_download(
+        &self,
+        blobs: impl IntoIterator<Item = (Digest, u64)>,
+    ) -> Result<(), CacheError> {
+        let index = self.shared.index();
+        let missing =
+            blobs.into_iter().filter(|(digest, _)| !index.is_complete(self.name(*digest)));
+        let distinct: BTreeMap<Digest, u64> = missing.collect();
+        let bytes = distinct.into_values().fold(0, u64::saturating_add);
+        self.shared.quotas.traffic.check(bytes).map_err(shortage_error)
+    }
+
     /// Fails if this many bytes can never be in the cache.
     pub(crate) fn check_size(&self, needed: u64) -> Result<(), CacheError> {
         let limit = self.shared.index().bytes_max();
@@ -189,14 +213,15 @@ impl Cache {
         Ok(())
     }
 
-    /// Whether outputs have pushed the cache over its size limit.
+    /// Whether outputs have pushed the cache over its size limit or the disk quota.
     pub(crate) fn is_over_limit(&self) -> bool {
-        self.shared.index().is_over_limit()
+        !self.disk().trim() || self.shared.index().is_over_limit()
     }
 
     /// Evicts unpinned blobs until the cache is within its size limit.
     pub(crate) fn trim(&self) {
         self.shared.trim();
+        self.disk().trim();
     }
 
     /// Evicts every unpinned blob for which `keep` returns `false`.
@@ -257,7 +282,7 @@ impl Cache {
         &self,
         path: &Path,
     ) -> impl Future<Output = Result<Pin, CacheError>> + Send + use<> {
-        self.take_file(path, Shared::reserve)
+        self.take_file(path, Shared::admit)
     }
 
     /// Like [`adopt`](Self::adopt), but may exceed the size limit, and rejects a file that does not
@@ -267,7 +292,7 @@ impl Cache {
         path: &Path,
         digest: Digest,
     ) -> Result<Pin, CacheError> {
-        let pin = self.take_file(path, Shared::reserve_output).await?;
+        let pin = self.take_file(path, Shared::admit_output).await?;
         if pin.digest() == digest {
             return Ok(pin);
         }

@@ -21,7 +21,7 @@ use super::*;
 use crate::testing::identity;
 
 fn open(root: &Path) -> Cache {
-    Cache::open(root, 1000, None).unwrap()
+    Cache::open(root, 1000, None, Quotas::unlimited()).unwrap()
 }
 
 fn new_cache() -> (tempfile::TempDir, Cache) {
@@ -140,7 +140,7 @@ async fn reopening_enforces_a_smaller_limit() {
     let (dir, cache) = new_cache();
     let [a, b] = [put(&cache, 1).await, put(&cache, 2).await];
     drop(cache);
-    let cache = Cache::open(dir.path(), 400, None).unwrap();
+    let cache = Cache::open(dir.path(), 400, None, Quotas::unlimited()).unwrap();
     assert_eq!(
         [is_cached(&cache, a).await, is_cached(&cache, b).await].map(u8::from).iter().sum::<u8>(),
         1
@@ -331,11 +331,11 @@ async fn empty_blob_downloads() {
 #[tokio::test]
 async fn uploads_of_any_size_arrive_intact() {
     let dir = tempfile::tempdir().unwrap();
-    let cache = Cache::open(dir.path(), 10 << 20, None).unwrap();
+    let cache = Cache::open(dir.path(), 10 << 20, None, Quotas::unlimited()).unwrap();
     let (origin, _) = serve(vec![]).await;
     for bytes in [0, 300, CHUNK_BYTES_MAX, 3 * CHUNK_BYTES_MAX + 1] {
         let pin = cache.put(vec![5; bytes].into()).await.unwrap();
-        upload(&origin.channel, &pin).await.unwrap();
+        upload(&origin.channel, &pin, Urgency::Required).await.unwrap();
     }
 }
 

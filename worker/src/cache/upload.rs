@@ -5,6 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use manyhands_core::base::size::Size;
+use manyhands_net::internal::{Shortage, TrafficMeter, TrafficReservation};
 use manyhands_net::link::Channel;
 use manyhands_proto::internal::RESUMABLE_BYTES_MIN;
 use manyhands_proto::v1;
@@ -39,29 +41,74 @@ pub(crate) enum UploadError {
     /// The connection was lost or is too slow; try again later.
     #[error("the connection to the coordinator was lost or is too slow")]
     Interrupted,
+    /// The owner's limits or rules do not allow it now.
+    #[error("it waits for this machine's limits on network traffic")]
+    Waits,
+    /// It would not fit on any day, beside the messages to the coordinator.
+    #[error("it needs {needed} of network traffic, but this machine's limit is {limit}")]
+    OverTraffic { needed: Size, limit: Size },
+}
+
+/// Whether a unit's result depends on an upload.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Urgency {
+    Required,
+    /// It must leave most of the allowed traffic to results.
+    Optional,
 }
 
 /// Uploads a blob, unless the coordinator already has it. An interrupted upload continues.
-pub(crate) async fn upload(channel: &Channel, pin: &Pin) -> Result<(), UploadError> {
+pub(crate) async fn upload(
+    channel: &Channel,
+    pin: &Pin,
+    urgency: Urgency,
+) -> Result<(), UploadError> {
     let path = pin.path();
     let file = fs::File::open(&path).await.map_err(|source| io_error(&path, source))?;
     let time_limit = Duration::from_secs(60 + pin.bytes / BYTES_PER_SECOND_MIN);
-    match tokio::time::timeout(time_limit, put(channel, pin, file)).await {
-        Ok(Ok(())) => Ok(()),
-        Ok(Err(status)) => Err(status_error(status)),
-        Err(_elapsed) => Err(UploadError::Interrupted),
-    }
+    let transfer = async {
+        let digests = vec![Bytes::copy_from_slice(pin.digest().as_bytes())];
+        let reply = BlobsClient::new(channel.clone()).missing(v1::MissingRequest { digests }).await;
+        let v1::MissingReply { digests, received } = reply.map_err(status_error)?.into_inner();
+        if digests.is_empty() {
+            return Ok(());
+        }
+        let offset = (pin.bytes >= RESUMABLE_BYTES_MIN).then(|| received.min(pin.bytes));
+        let _traffic =
+            reserve(&pin.shared.quotas.traffic, pin.bytes - offset.unwrap_or(0), urgency)?;
+        put(channel, pin, file, offset).await.map_err(status_error)
+    };
+    tokio::time::timeout(time_limit, transfer).await.unwrap_or(Err(UploadError::Interrupted))
 }
 
-async fn put(channel: &Channel, pin: &Pin, mut file: fs::File) -> Result<(), Status> {
+fn reserve(
+    traffic: &Arc<TrafficMeter>,
+    bytes: u64,
+    urgency: Urgency,
+) -> Result<TrafficReservation, UploadError> {
+    if urgency == Urgency::Optional && traffic.check(bytes.saturating_mul(4)).is_err() {
+        return Err(UploadError::Waits);
+    }
+    traffic.reserve(bytes).map_err(|shortage| match shortage {
+        Shortage::Limit { needed_bytes, limit } if needed_bytes > limit.period_bytes / 10 * 9 => {
+            UploadError::OverTraffic { needed: Size(needed_bytes), limit: Size(limit.period_bytes) }
+        }
+        Shortage::Limit { needed_bytes, .. } => {
+            traffic.postpone(needed_bytes);
+            UploadError::Waits
+        }
+        Shortage::Busy => UploadError::Waits,
+    })
+}
+
+async fn put(
+    channel: &Channel,
+    pin: &Pin,
+    mut file: fs::File,
+    offset: Option<u64>,
+) -> Result<(), Status> {
     let mut blobs = BlobsClient::new(channel.clone());
     let digest = Bytes::copy_from_slice(pin.digest().as_bytes());
-    let request = v1::MissingRequest { digests: vec![digest.clone()] };
-    let v1::MissingReply { digests, received } = blobs.missing(request).await?.into_inner();
-    if digests.is_empty() {
-        return Ok(());
-    }
-    let offset = (pin.bytes >= RESUMABLE_BYTES_MIN).then(|| received.min(pin.bytes));
     file.seek(SeekFrom::Start(offset.unwrap_or(0))).await?;
 
     let (chunks, receiver) = mpsc::channel(CHUNKS_AHEAD);

@@ -117,6 +117,7 @@ fn running_value(name: &str, config: &Config) -> Option<String> {
     let default = setting(name)?.default;
     match name {
         "slots" => Some(config.slots.to_string()),
+        "disk_max" => Some(manyhands_core::base::size::Size(config.disk_bytes_max).to_string()),
         "optimising_tier" => Some(config.optimising_tier.to_string()),
         "peers.mode" => Some(config.sharing.mode.word().to_owned()),
         "peers.upload_max" => Some(config.sharing.upload_limit_text()),

@@ -38,6 +38,9 @@ pub struct RawLimits {
     /// after it is reached. Default: unlimited.
     #[serde(deserialize_with = "quantity::size")]
     pub network_per_day: Option<u64>,
+    /// The same for a calendar month. Default: unlimited.
+    #[serde(deserialize_with = "quantity::size")]
+    pub network_per_month: Option<u64>,
     /// The daily limit on bytes written for blobs, outputs and checkpoints. Computing pauses until
     /// the next day after it is reached. Default: unlimited.
     #[serde(deserialize_with = "quantity::size")]
@@ -106,6 +109,7 @@ impl RawLimits {
             idle_after: self.idle_after.unwrap_or(defaults.idle_after),
             yields: self.yields.unwrap_or(!always),
             network_day_bytes: self.network_per_day,
+            network_month_bytes: self.network_per_month,
             disk_day_bytes: self.disk_per_day,
             memory_after: self.memory_after.unwrap_or(defaults.memory_after),
         };

@@ -49,9 +49,14 @@ pub struct RawConfig {
     /// slots.
     #[serde(deserialize_with = "quantity::size")]
     pub slot_memory: Option<u64>,
-    /// The size limit of the blob cache, which evicts in LRU order. Default: "4 GiB".
+    /// The size limit of the blob cache, which evicts in LRU order. Default: "4 GiB", or four
+    /// sevenths of `disk_max`.
     #[serde(deserialize_with = "quantity::size")]
     pub cache_max: Option<u64>,
+    /// The size limit of everything in the data folder. Default: `cache_max` and 3 GiB, and the
+    /// space for native jobs.
+    #[serde(deserialize_with = "quantity::size")]
+    pub disk_max: Option<u64>,
     /// How often running programs checkpoint, which limits the work that a crash loses. Large
     /// checkpoints are written less often. Default: "30 s".
     #[serde(deserialize_with = "quantity::span")]

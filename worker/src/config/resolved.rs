@@ -10,8 +10,10 @@ use manyhands_core::worker::governor::limits::Machine;
 use manyhands_core::worker::memory::MemoryBudget;
 use manyhands_core::worker::self_assign::AWAY_AFTER;
 use manyhands_net::internal::LanEndpoint;
+use manyhands_proto::invite::Invite;
 
 use super::bounds::{check_name, require};
+use super::disk;
 use super::error::ConfigError;
 use super::policy::UsagePolicy;
 use super::project::{self, ProjectConfig};
@@ -37,8 +39,7 @@ const MEMORY_BYTES_GUESS: u64 = 1 << 30;
 pub struct Config {
     /// The projects to compute for: at least one, each with a different coordinator.
     pub projects: Vec<ProjectConfig>,
-    /// Whether the settings use the single `invite` key. The data folder must then belong to that
-    /// project.
+    /// Whether the settings use the single `invite` key. It has no effect.
     pub is_exclusive: bool,
     /// Folder for the key, the spool and the cache.
     pub data_dir: PathBuf,
@@ -54,6 +55,8 @@ pub struct Config {
     pub native_memory_bytes: u64,
     /// The size limit of the blob caches, for all projects together.
     pub cache_bytes_max: u64,
+    /// The size limit of everything in the data folder.
+    pub disk_bytes_max: u64,
     /// The interval between checkpoints of a running program.
     pub checkpoint_interval: Span,
     /// Larger checkpoints are not uploaded.
@@ -112,6 +115,8 @@ impl Config {
         })?;
         let settings = raw.settings.unwrap_or_else(|| data_dir.join("settings.toml"));
         let pilot_priority = raw.until_idle.map(|_| Priority::Inherited);
+        let (cache_bytes_max, disk_bytes_max) =
+            disk::resolve(raw.cache_max, raw.disk_max, disk::native_bytes(&projects, slots))?;
         let config = Self {
             projects,
             is_exclusive,
@@ -121,7 +126,8 @@ impl Config {
             priority: raw.priority.or(pilot_priority).unwrap_or_default(),
             slot_memory_bytes,
             native_memory_bytes: raw.slot_memory.unwrap_or_else(|| budget.native_bytes_max()),
-            cache_bytes_max: raw.cache_max.unwrap_or(4 << 30),
+            cache_bytes_max,
+            disk_bytes_max,
             checkpoint_interval: raw.checkpoint_interval.unwrap_or(Span::seconds(30)),
             checkpoint_upload_bytes_max: raw.checkpoint_upload_max.unwrap_or(16 << 20),
             optimising_tier: raw.optimising_tier.unwrap_or(false),
@@ -186,6 +192,11 @@ impl Config {
         Ok(UsagePolicy { faked_sensors, ..raw.policy(self.memory_bytes)? })
     }
 
+    /// The part of the disk limit that is not set aside for native jobs.
+    pub(crate) fn shared_disk_bytes_max(&self) -> u64 {
+        self.disk_bytes_max.saturating_sub(disk::native_bytes(&self.projects, self.slots))
+    }
+
     /// The memory of each slot while all of them are busy.
     pub(crate) fn slot_share_bytes(&self) -> u64 {
         self.slot_memory_bytes.min(default_share(self.memory_bytes, self.slots))
@@ -197,8 +208,9 @@ impl Config {
     }
 
     /// A project's sharing settings. Only the first project uses a configured listen address.
-    pub(crate) fn sharing_for(&self, project: &ProjectConfig) -> Sharing {
-        let is_first = self.projects.first() == Some(project);
+    pub(crate) fn sharing_for(&self, project: &Invite) -> Sharing {
+        let is_first =
+            self.projects.first().is_some_and(|it| project::same_coordinator(&it.invite, project));
         Sharing { listen: self.sharing.listen.filter(|_| is_first), ..self.sharing }
     }
 }

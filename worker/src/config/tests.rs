@@ -64,6 +64,7 @@ fn every_key_is_parsed() {
         priority: Priority::Inherited,
         slot_memory_bytes: 256 << 20,
         cache_bytes_max: 1 << 30,
+        disk_bytes_max: 4 << 30,
         checkpoint_interval: Span::seconds(5),
         checkpoint_upload_bytes_max: 1 << 20,
         optimising_tier: false,

@@ -44,13 +44,15 @@ pub enum Request {
     Remote(bool),
     /// Saves and returns the unfinished work, and exits, as after SIGTERM. The response is empty.
     Stop,
+    /// Reads the list of projects at once. The response is empty.
+    Reload,
 }
 
 /// A line that is not a valid request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "unknown request `{0}`: use status, snapshot, watch, page, site N, log DAYS, peers, \
-     pause, resume, snooze MILLISECONDS, finish, remote on, remote off or exit"
+     pause, resume, snooze MILLISECONDS, finish, remote on, remote off, reload or exit"
 )]
 pub struct RequestError(String);
 
@@ -66,6 +68,7 @@ impl fmt::Display for Request {
             Self::Remote(true) => f.write_str("remote on"),
             Self::Remote(false) => f.write_str("remote off"),
             Self::Stop => f.write_str("exit"),
+            Self::Reload => f.write_str("reload"),
             Self::Peers => f.write_str("peers"),
             CommandRequest(ControlCommand::Pause) => f.write_str("pause"),
             CommandRequest(ControlCommand::Resume) => f.write_str("resume"),
@@ -92,6 +95,7 @@ impl FromStr for Request {
             }
             ["remote", switch @ ("on" | "off")] => Some(Self::Remote(switch == "on")),
             ["exit"] => Some(Self::Stop),
+            ["reload"] => Some(Self::Reload),
             ["peers"] => Some(Self::Peers),
             ["pause"] => Some(CommandRequest(ControlCommand::Pause)),
             ["resume"] => Some(CommandRequest(ControlCommand::Resume)),

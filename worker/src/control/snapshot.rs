@@ -24,7 +24,7 @@ pub use {
 
 pub use self::days::{DaySummary, HISTORY_DAYS, Wait};
 pub use self::headline::Headline;
-pub use self::project::{Coordinator, Credit, ProjectSummary, Showcase};
+pub use self::project::{Coordinator, Credit, ProjectState, ProjectSummary, Showcase};
 pub use self::reason::ReasonSummary;
 pub use self::sharing::{Exchanged, Sharing};
 pub use self::site::{Notice, SiteSummary};
@@ -48,6 +48,9 @@ pub struct Snapshot {
     /// The preset that the limits match: `light`, `balanced`, `full` or `custom`.
     #[serde(default)]
     pub effort: String,
+    /// Whether the worker is set to ignore user activity, or cannot detect it.
+    #[serde(default)]
+    pub ignores_user: bool,
     /// Whether the owner allows remote control from the projects' sites.
     #[serde(default)]
     pub allows_remote: bool,
@@ -73,7 +76,8 @@ pub struct Snapshot {
     pub missing_isolation: Vec<String>,
     /// The current sensor readings.
     pub sensors: Vec<Sensor>,
-    /// One sentence for each rule that is inactive because its sensor is missing.
+    /// One sentence for each rule that is inactive because its sensor is missing, and for each sensor
+    /// file that is unreadable or stale.
     pub blind: Vec<String>,
     /// Today's network traffic.
     pub network: Network,
@@ -82,7 +86,7 @@ pub struct Snapshot {
     pub sharing: Option<Sharing>,
     /// The credit of all projects together.
     pub credit: Credit,
-    /// The projects, in the order of the settings.
+    /// The projects: those of the settings in their order, and then any others.
     #[serde(default)]
     pub projects: Vec<ProjectSummary>,
     /// The projects that have a website.
@@ -229,13 +233,19 @@ pub struct Sensor {
     pub value: Option<String>,
 }
 
-/// Today's blob traffic. Protocol messages are not counted.
+/// The worker's network traffic, including an estimate of packet headers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Network {
     /// Bytes sent and received today.
     pub today_bytes: u64,
     /// The daily limit, if there is one.
     pub day_max_bytes: Option<u64>,
+    /// Bytes sent and received in this calendar month.
+    #[serde(default)]
+    pub month_bytes: u64,
+    /// The monthly limit, if there is one.
+    #[serde(default)]
+    pub month_max_bytes: Option<u64>,
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use manyhands_core::base::time::Span;
 use manyhands_core::worker::retry::Retry;
-use manyhands_net::internal::LanEndpoint;
+use manyhands_net::internal::{LanEndpoint, to_coordinator};
 use manyhands_net::link::{Channel, Endpoint, LinkError};
 use manyhands_proto::identity::{COPIED_HOST, Identity};
 use manyhands_proto::invite::Token;
@@ -176,7 +176,8 @@ pub(super) async fn run(
     retry: &mut Retry,
     events: &mpsc::Sender<LinkEvent>,
 ) -> Result<(), SessionError> {
-    let Connected { channel, target, endpoint } = dialer.finder.connect(&dialer.identity).await?;
+    let connect = to_coordinator(dialer.finder.connect(&dialer.identity));
+    let Connected { channel, target, endpoint } = connect.await?;
     if !*enrolled {
         let host = enrol(dialer, &channel).await?;
         *enrolled = true;

@@ -1,10 +1,10 @@
 //! File permissions and path encoding on Unix, where a path is an arbitrary byte string.
 
 use std::ffi::OsStr;
-use std::fs::Metadata;
+use std::fs::{File, Metadata};
 use std::io;
 use std::os::unix::ffi::OsStrExt as _;
-use std::os::unix::fs::PermissionsExt as _;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, fchown};
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
@@ -16,6 +16,11 @@ pub(crate) const PRIVATE_DETAIL: &str = "is accessible only to its owner";
 pub(crate) fn exposed_mode(metadata: &Metadata) -> Option<u32> {
     let mode = metadata.permissions().mode() & 0o777;
     (mode & 0o077 != 0).then_some(mode)
+}
+
+/// Makes a new file belong to the owner of `folder`. Only root can, and only root needs to.
+pub(crate) fn give_to_owner_of(folder: &Path, file: &File) {
+    drop(folder.metadata().and_then(|it| fchown(file, Some(it.uid()), Some(it.gid()))));
 }
 
 /// Accepts every path, because any Unix path can be sent to a slot.

@@ -3,7 +3,7 @@
 //! Files inherit their folder's access list. By default the data folder is inside the user profile,
 //! which only that user, the system and administrators can access.
 
-use std::fs::Metadata;
+use std::fs::{File, Metadata};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -17,6 +17,9 @@ pub(crate) const PRIVATE_DETAIL: &str =
 pub(crate) fn exposed_mode(_metadata: &Metadata) -> Option<u32> {
     None
 }
+
+/// Does nothing, because a new file inherits its folder's access list.
+pub(crate) fn give_to_owner_of(_folder: &Path, _file: &File) {}
 
 /// Rejects a path that is not valid Unicode, because it cannot be sent to a slot.
 pub(crate) fn check_name(path: &Path) -> io::Result<()> {

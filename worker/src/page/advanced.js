@@ -1,7 +1,7 @@
-// Renders the details under "Advanced": slots, traffic, projects, history and sensors.
+// Renders the details under "Advanced": slots, traffic, history and sensors.
 import { drawHistory } from "./charts.js";
 import { t } from "./language.js";
-import { $, bytes, credits, describeReason, duration, element, setText } from "./words.js";
+import { $, bytes, describeReason, duration, element, setText, showProgress } from "./words.js";
 
 // Other states are shown under their own names.
 const STATE_LABELS = {
@@ -16,7 +16,7 @@ function renderSlot({ number, state, work }, hasSeveralProjects) {
   if (!work) return item;
   const bar = element("progress");
   bar.max = 1000000;
-  bar.value = work.estimated_ppm ?? work.progress_ppm;
+  showProgress(bar, [work]);
   const percent =
     t(work.estimated_ppm === null ? "{} %" : "about {} %", Math.floor(bar.value / 1e4));
   bar.ariaLabel = `${work.job}: ${percent}`;
@@ -73,30 +73,20 @@ function showSharing({ mode, linked, today, in_all, upload_bytes_per_s_max: limi
 
 function showStatistics({ days, network, sharing }) {
   const waits = (days.at(-1)?.waits ?? []).map((it) => `${duration(it.ms)} ${describeReason(it)}`);
-  const limit = network.day_max_bytes;
+  const { day_max_bytes: day, month_max_bytes: month } = network;
+  const limits = [
+    day !== null && t("of {} a day", bytes(day)),
+    month !== null && t("{} of {} this month", bytes(network.month_bytes), bytes(month)),
+  ];
   setText("waits", waits.slice(0, 3).join("; ") || "–");
   setText("bytes", bytes(network.today_bytes));
-  setText("budget", limit === null ? t("no limit") : t("of {} a day", bytes(limit)));
+  setText("budget", limits.filter(Boolean).join("; ") || t("no limit"));
   showSharing(sharing);
-}
-
-export const connectionText = ({ is_connected, refused }) =>
-  is_connected ? t("connected") : refused ?? t("the coordinator is unreachable");
-
-function projectRow({ title, share, slots, units, computed_ms, credit, coordinator }) {
-  const row = element("tr"), name = element("th", "", title);
-  name.scope = "row";
-  const cells = [share, slots, units, duration(computed_ms), credits(credit.total_micro)];
-  cells.push(connectionText(coordinator));
-  row.append(name, ...cells.map((cell) => element("td", "", cell)));
-  return row;
 }
 
 export function showAdvanced(snapshot) {
   showStatistics(snapshot);
   showWork(snapshot);
-  $("projects").hidden = snapshot.projects.length < 2;
-  $("project-rows").replaceChildren(...snapshot.projects.map(projectRow));
   showSensors(snapshot);
   drawHistory(snapshot.days);
 }

@@ -1,15 +1,24 @@
 // Renders the worker's live snapshots and sends the user's commands. Strings from a snapshot are
 // untrusted, so they are only ever inserted as text. `control/SNAPSHOT.md` describes the fields.
 // In JSON keys, routes and attributes, "wish" is a control command and "place" is an address.
-import { connectionText, showAdvanced } from "./advanced.js";
+import { showAdvanced } from "./advanced.js";
 import { saveChanges, setUpForm } from "./form.js";
 import { t, translatePage } from "./language.js";
+import { connectionText, showProjects } from "./projects.js";
 import { showScience } from "./science.js";
-import { $, bytes, coreTime, credits, describeReason, duration, element, energy, setText }
-  from "./words.js";
+import { $, bytes, coreTime, credits, describeReason, duration, element, energy, setText,
+  showProgress } from "./words.js";
 
-/** The cores that each preset allows while the machine is idle, and while it is in use. */
-const EFFORTS = { light: ["25 %", "0"], balanced: ["100 %", "0"], full: ["100 %", "100 %"] };
+/** The cores that each preset allows while the machine is idle, and in use; empty is the default. */
+const EFFORTS = { light: ["25 %", ""], balanced: ["100 %", ""], full: ["100 %", "100 %"] };
+
+/** The presets of a worker that ignores its user or cannot detect one: the cores, and the label. */
+const STEADY_EFFORTS = new Map([
+  ["light", ["25 %", "A quarter of the cores, at all times"]],
+  ["balanced", ["50 %", "Half of the cores, at all times"]],
+  ["full", ["100 %", "All cores, at all times"]],
+]);
+let ignoresUser = false;
 
 /** The number of requests in flight. A snapshot from before one must not reset its control. */
 let pending = 0;
@@ -29,9 +38,8 @@ function showState(snapshot) {
   setText("headline", headlineText(snapshot));
   $("headline").className = headline.code;
   const running = slots.filter(({ work }) => work).map(({ work }) => work);
-  const ppm = running.reduce((sum, work) => sum + (work.estimated_ppm ?? work.progress_ppm), 0);
   $("progress").hidden = running.length === 0;
-  $("progress").value = ppm / Math.max(1, running.length);
+  showProgress($("progress"), running);
   setText("network-pause",
     no_network ? t("Downloads and uploads: {}", describeReason(no_network)) : "");
   const age = error && duration(Math.max(0, snapshot.at_ms - error.at_ms));
@@ -57,11 +65,24 @@ function showBadge(text, isGood) {
   $("link").className = isGood ? "badge good" : "badge bad";
 }
 
-function showConnection({ coordinator, projects }) {
+function showConnection({ projects }) {
   setText("project", projects.map(({ title }) => title).join(", "));
-  if (projects.length < 2) return showBadge(connectionText(coordinator), coordinator.is_connected);
-  const count = projects.filter((project) => project.coordinator.is_connected).length;
-  showBadge(t("connected to {} of {} projects", count, projects.length), count === projects.length);
+  const links = projects.filter(({ state }) => state === "active").map((it) => it.coordinator);
+  const count = links.filter((link) => link.is_connected).length;
+  if (links.length === 0) return showBadge(t("not connected"), false);
+  const several = t("connected to {} of {} projects", count, links.length);
+  showBadge(links.length === 1 ? connectionText(links[0]) : several, count === links.length);
+}
+
+function showEfforts({ effort, ignores_user }) {
+  ignoresUser = ignores_user;
+  for (const input of $("effort").elements) {
+    const label = input.parentElement.querySelector("small");
+    label.dataset.usual ??= label.textContent;
+    const text = ignoresUser ? t(STEADY_EFFORTS.get(input.value)[1]) : label.dataset.usual;
+    if (label.textContent !== text) label.textContent = text;
+    input.checked = input.value === effort;
+  }
 }
 
 let renderedSites = "";
@@ -92,7 +113,8 @@ function show(snapshot) {
   $("news").hidden = snapshot.sites.length === 0 && !snapshot.allows_remote;
   showSites(snapshot.sites, snapshot.projects.length > 1);
   if (pending === 0) {
-    for (const input of $("effort").elements) input.checked = input.value === snapshot.effort;
+    showEfforts(snapshot);
+    showProjects(snapshot.projects, sendToProject);
     $("remote").checked = snapshot.allows_remote;
   }
   $("custom").hidden = snapshot.effort !== "custom";
@@ -106,10 +128,13 @@ async function perform(request) {
   pending -= 1;
 }
 
-const sendCommand = (command) => perform(async () => {
-  const response = await fetch("wish", { method: "POST", body: command });
+const send = (route, options) => perform(async () => {
+  const response = await fetch(route, options);
   if (!response.ok) return (await response.json()).message;
 });
+
+const sendCommand = (command) => send("wish", { method: "POST", body: command });
+const sendToProject = (key, options) => send(`projects/${encodeURIComponent(key)}`, options);
 
 const setEffort = ([idle, inUse]) => perform(async () => (await saveChanges({
   "limits.idle.cores": idle, "limits.in_use.cores": inUse,
@@ -122,7 +147,10 @@ for (const button of document.querySelectorAll("[data-wish]")) {
   const { wish } = button.dataset;
   button.onclick = () => (wish !== "finish" || confirm(question)) && sendCommand(wish);
 }
-$("effort").onchange = ({ target }) => setEffort(EFFORTS[target.value]);
+$("effort").onchange = ({ target: { value } }) => {
+  const [cores] = STEADY_EFFORTS.get(value);
+  setEffort(ignoresUser ? [cores, cores] : EFFORTS[value]);
+};
 $("remote").onchange = ({ target }) => sendCommand(target.checked ? "remote on" : "remote off");
 $("picture").onerror = () => $("picture").removeAttribute("src");
 const live = new EventSource("live");

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,9 +23,11 @@ use tokio_stream::wrappers::WatchStream;
 
 use super::guard::{self, Guard};
 use super::preferences::{CHANGES_MAX, Preferences, PreferencesError};
+use crate::cache::blocking;
 use crate::config::form::FormError;
 use crate::control::{AgentHandle, AgentRequest, Request};
 use crate::internal::CommandRequest;
+use crate::project_list::{ListError, ProjectChange, ProjectList};
 
 /// Limits on a request body's size and on the time to receive it.
 const BODY_BYTES_MAX: usize = 64 << 10;
@@ -36,6 +39,7 @@ const PICTURE_TIMEOUT: Duration = Duration::from_secs(20);
 pub(super) struct PageState {
     pub(super) handle: AgentHandle,
     pub(super) preferences: Arc<Preferences>,
+    pub(super) data_folder: PathBuf,
 }
 
 pub(super) const HTML: &str = "text/html; charset=utf-8";
@@ -51,6 +55,7 @@ pub(super) fn router(state: PageState, guard: Guard) -> Router {
         .route("/{token}/form.js", asset(JS, include_str!("form.js")))
         .route("/{token}/words.js", asset(JS, include_str!("words.js")))
         .route("/{token}/science.js", asset(JS, include_str!("science.js")))
+        .route("/{token}/projects.js", asset(JS, include_str!("projects.js")))
         .route("/{token}/advanced.js", asset(JS, include_str!("advanced.js")))
         .route("/{token}/preview/{project}", get(preview))
         .route("/{token}/picture/{project}/{job}", get(picture))
@@ -58,6 +63,7 @@ pub(super) fn router(state: PageState, guard: Guard) -> Router {
         .route("/{token}/site/{project}", get(site_login))
         .route("/{token}/live", get(live))
         .route("/{token}/wish", post(command))
+        .route("/{token}/projects/{key}", post(change_project).delete(leave_project))
         .route("/{token}/preferences", get(preferences).post(change))
         .layer(middleware::from_fn_with_state(guard, guard::enforce))
         .with_state(state)
@@ -152,6 +158,33 @@ async fn command(State(state): State<PageState>, body: Body) -> Result<String, R
         return Err(error_response(StatusCode::UNPROCESSABLE_ENTITY, message));
     };
     state.handle.control(request).await.ok_or_else(shutting_down)
+}
+
+/// Applies the command in the body: `"pause"`, `"resume"` or `{"share": N}`.
+async fn change_project(
+    State(state): State<PageState>,
+    Path((_token, key)): Path<(String, String)>,
+    body: Body,
+) -> Result<String, Response> {
+    let change: ProjectChange = serde_json::from_str(&read_body(body).await?)
+        .map_err(|error| error_response(StatusCode::BAD_REQUEST, error.to_string()))?;
+    edit_projects(state, move |list| list.change(&key, change)).await
+}
+
+async fn leave_project(
+    State(state): State<PageState>,
+    Path((_token, key)): Path<(String, String)>,
+) -> Result<String, Response> {
+    edit_projects(state, move |list| list.leave(&key)).await
+}
+
+async fn edit_projects(
+    PageState { handle, data_folder, .. }: PageState,
+    edit: impl FnOnce(&mut ProjectList) -> Result<(), ListError> + Send + 'static,
+) -> Result<String, Response> {
+    let edited = blocking(move || ProjectList::edit(&data_folder, edit)).await;
+    edited.map_err(|error| error_response(StatusCode::UNPROCESSABLE_ENTITY, error.to_string()))?;
+    handle.control(Request::Reload).await.ok_or_else(shutting_down)
 }
 
 async fn preferences(State(state): State<PageState>) -> Response {

@@ -16,10 +16,9 @@ async function drawPreview(project) {
 }
 
 export function showScience({ projects, slots }) {
-  const busy = projects.findIndex((project) => project.slots > 0);
-  const number = busy >= 0 ? busy : Math.max(0, projects.findIndex((it) => it.science.length > 0));
-  const { title, science: [job], preview } = projects[number];
-  const work = slots.find((slot) => slot.work?.project === title)?.work;
+  const shown = projects.find((it) => it.slots > 0) ?? projects.find((it) => it.science.length > 0);
+  const { number, title, science: [job], preview } = shown ?? { science: [], preview: null };
+  const work = slots.find((slot) => slot.work && slot.work.project === title)?.work;
   $("science").hidden = !job && !work;
   setText("science-title", job?.title ?? work?.job ?? "");
   setText("summary", job?.summary ?? work?.description ?? "");

@@ -24,6 +24,13 @@ export function duration(ms) {
 export const describeReason = ({ code, words }) =>
   code.startsWith("rule:") ? t('paused by rule "{}"', words) : t(`waiting for ${words}`);
 
+/** Sets a bar to the mean progress of some units. It moves without a value while none is known. */
+export function showProgress(bar, units) {
+  const ppm = units.reduce((sum, work) => sum + (work.estimated_ppm ?? work.progress_ppm), 0);
+  if (ppm > 0) bar.value = ppm / units.length;
+  else bar.removeAttribute("value");
+}
+
 export function bytes(n) {
   const units = ["B", "KiB", "MiB", "GiB", "TiB"];
   let unit = 0;

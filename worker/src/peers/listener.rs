@@ -46,7 +46,7 @@ pub(super) async fn serve(shared: Arc<PeerState>, listener: TcpListener, cache: 
         Ok(config) => config,
         Err(error) => return tracing::warn!(%error, "cannot set up TLS for file sharing"),
     };
-    let incoming = Incoming::tls(listener, config, BOUNDS);
+    let incoming = Incoming::tls(listener, config, BOUNDS).metered(&shared.identity.public_key());
     let lookup = lookup::service(Arc::clone(&shared));
     let commitments = commitments::service(Arc::clone(&shared));
     let peers = PeerListener { shared, cache, open_lock: Mutex::new(()) };

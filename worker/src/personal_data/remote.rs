@@ -14,7 +14,7 @@ use super::{DataError, HostIdentity};
 use crate::data_folder::coordinator_name;
 use crate::link::Finder;
 use crate::peers::Peers;
-use crate::projects::lists_coordinator;
+use crate::project_folders::lists_coordinator;
 
 /// The time limit for finding the coordinator and receiving its response.
 pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
@@ -130,8 +130,11 @@ impl HostIdentity {
     fn select_invite(&self, invites: &[Invite]) -> Result<Invite, RemoteError> {
         let Some((coordinator, _host)) = &self.enrolment else {
             // The host may have joined without recording it.
+            let is_same = |one: &Invite, other| coordinator_name(one) == coordinator_name(other);
             return match invites {
-                [only] => Ok(only.clone()),
+                [first, others @ ..] if others.iter().all(|it| is_same(first, it)) => {
+                    Ok(first.clone())
+                }
                 _ => Err(RemoteError::NeverJoined),
             };
         };
@@ -161,7 +164,7 @@ mod tests {
     use manyhands_proto::identity::Identity;
 
     use super::*;
-    use crate::data_folder::DataFolder;
+    use crate::data_folder::{DataFolder, ProjectFolder};
 
     const OTHER: &str =
         "manyhands://192.0.2.1:1/#25njqamcweflpvkl73j4szahhihoc4xt3ktcgjnpaingr5yhkena";
@@ -171,7 +174,7 @@ mod tests {
     fn only_the_joined_coordinator_is_contacted() {
         let dir = tempfile::tempdir().unwrap();
         let data_folder = DataFolder::open(&dir.path().join("worker")).unwrap();
-        let project = data_folder.root_project();
+        let project = ProjectFolder::first(data_folder.root());
         Identity::load_or_create(&project.key()).unwrap();
         let other: Invite = OTHER.parse().unwrap();
         let coordinator = Identity::from_seed(&[4; 32]).public_key();

@@ -2,14 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use manyhands_core::worker::governor::reading::Name;
+use manyhands_core::worker::governor::reading::{Name, Readings};
 
+use super::custom;
 use super::readings::SensorReadings;
 
 /// The polling intervals of a sensor thread.
@@ -53,9 +54,18 @@ pub(super) struct Context {
     pub(super) sensors: Arc<SensorReadings>,
     /// Whether replicas are running. Only then does a pause need a fast reaction.
     pub(super) is_computing: AtomicBool,
+    /// A sentence for each custom sensor that is unreadable or stale.
+    pub(super) problems: Mutex<Vec<String>>,
 }
 
 impl Context {
+    /// Reads the custom sensors, and records their problems.
+    pub(super) fn read_custom(&self) -> Readings {
+        let (readings, problems) = custom::read(&self.config.sensors);
+        *self.problems.lock().unwrap_or_else(PoisonError::into_inner) = problems;
+        readings
+    }
+
     /// Starts a sensor thread. Returns `None` if the thread cannot be created.
     pub(super) fn spawn(
         self: &Arc<Self>,

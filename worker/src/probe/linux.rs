@@ -30,7 +30,6 @@ use self::terminals::Terminals;
 use self::wayland::Wayland;
 use self::x11::X11;
 use super::context::{Context, FAST, PollRate, ProbeConfig, SLOW, SensorThread};
-use super::custom;
 use super::presence::IdleSource;
 use super::readings::{SensorGroup, set_gauges};
 
@@ -86,20 +85,21 @@ fn read_fast(config: &ProbeConfig) -> Readings {
 fn poll_slow(context: &Context, wakeups: &Receiver<()>) {
     let mut meter = PowerMeter::default();
     loop {
-        context.sensors.publish(SensorGroup::Slow, read_slow(&context.config, &mut meter));
+        context.sensors.publish(SensorGroup::Slow, read_slow(context, &mut meter));
         if !context.wait(wakeups, SLOW) {
             return;
         }
     }
 }
 
-fn read_slow(config: &ProbeConfig, meter: &mut PowerMeter) -> Readings {
+fn read_slow(context: &Context, meter: &mut PowerMeter) -> Readings {
+    let config = &context.config;
     let gauges = [
         (Gauge::Temperature, thermal::temperature(Path::new("/sys/class"))),
         (Gauge::Fan, thermal::fan_speed(Path::new("/sys/class/hwmon"))),
         (Gauge::Power, meter.power(Path::new("/sys/class/powercap"), Instant::now())),
     ];
-    let mut readings = set_gauges(custom::read(&config.sensors), gauges);
+    let mut readings = set_gauges(context.read_custom(), gauges);
     power::read(Path::new("/sys/class/power_supply"), &mut readings);
     if let Some(is_recording) = microphone::is_recording(Path::new("/proc/asound")) {
         readings.set_fact(Fact::InCall, is_recording);

@@ -21,7 +21,6 @@ use self::macos as system;
 #[cfg(windows)]
 use self::windows as system;
 use super::context::{Context, FAST, ProbeConfig, SLOW, SensorThread};
-use super::custom;
 use super::presence::IdleSource;
 use super::readings::{SensorGroup, set_gauges};
 
@@ -88,7 +87,7 @@ fn mebibytes(bytes: u64) -> Option<i64> {
 fn poll_slow(context: &Context, wakeups: &Receiver<()>) {
     let mut machine = system::Machine::new();
     loop {
-        let mut readings = custom::read(&context.config.sensors);
+        let mut readings = context.read_custom();
         machine.read(&mut readings);
         read_programs(&context.config, &mut readings);
         context.sensors.publish(SensorGroup::Slow, readings);

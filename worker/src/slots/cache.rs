@@ -103,7 +103,7 @@ impl SlotCache {
         }
         let path = folder.join("image");
         let file = File::options().read(true).write(true).create(true).truncate(true).open(&path);
-        WarmImage::make(program, unit, file.ok()?).ok()?;
+        WarmImage::make_on_disk(program, unit, file.ok()?).ok()?;
         let size_bytes = fs::metadata(&path).ok()?.len();
         let (name, digest, content) = ("image".to_owned(), [0; 32], Content::File(path));
         Some(Output { name, digest, size_bytes, content })

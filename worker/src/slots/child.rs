@@ -14,18 +14,20 @@ use std::io::{self, BufReader, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::process::{self, ExitCode};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError, mpsc};
 use std::thread;
 use std::time::Duration;
 
-use manyhands_proto::internal::{SlotReplyFrame, SlotRequest, SlotRequestFrame};
+use manyhands_proto::internal::{SlotReply, SlotReplyFrame, SlotRequest, SlotRequestFrame};
 use manyhands_proto::slot::v1;
-use manyhands_sandbox::internal::FileAccess;
+use manyhands_sandbox::internal::{DiskGate, FileAccess, request_disk_space, use_disk_gate};
 use manyhands_sandbox::{
     CheckpointPlan, Content, Control, GUEST_THREAD_STACK_BYTES, HostError, HostErrorKind, Input,
     Outcome, Output, Program, Requests, RunEvent, RunReport, Sandbox, Unit, run_here,
 };
 
+use crate::disk_quota::FILE_OVERHEAD_BYTES;
 use crate::isolation::{self, AllowedPaths, IsolationLayer};
 use crate::slots::cache::SlotCache;
 use crate::slots::command::{InputFile, RunSpec, TierMode};
@@ -75,6 +77,7 @@ fn serve() -> io::Result<()> {
     };
     let ready = handshake::ready_reply(std::env::consts::ARCH, &layers);
     let channel = Arc::new(ControlChannel::default());
+    use_disk_gate(reply_pipe.clone().into_disk_gate(Arc::clone(&channel)));
     let (narrowed_tx, narrowed) = mpsc::channel();
     let (startup, narrowed_paths) = (Startup { ready, narrowed }, runner.narrowed_paths.clone());
     start_guest_thread(runner, startup, request_pipe, Arc::clone(&channel), reply_pipe.clone())?;
@@ -101,6 +104,14 @@ impl ReplyPipe {
     /// Sends the samples of `program`, if it has any. They are only hints, so errors are ignored.
     fn send_profile(&self, program: &Program) {
         drop(program.take_profile().map(|profile| self.send(&wire::from_profile(&profile))));
+    }
+
+    fn into_disk_gate(self, channel: Arc<ControlChannel>) -> Box<DiskGate> {
+        Box::new(move |bytes| {
+            let request = SlotReplyFrame { note: Some(SlotReply::NeedsDiskBytes(bytes)) };
+            !channel.has_disk_quota.load(Ordering::Relaxed)
+                || self.send(&request).is_ok() && channel.wait_for_disk()
+        })
     }
 
     fn into_event_sink(self, program: Program) -> Box<dyn FnMut(RunEvent) + Send> {
@@ -157,6 +168,7 @@ fn run_all(
         };
         let outdated = || io::Error::other("bug: a program's process got an outdated request");
         let requests = channel.requests(run.number).ok_or_else(outdated)?;
+        channel.has_disk_quota.store(run.has_disk_quota, Ordering::Relaxed);
         let spec = wire::to_spec(*run).map_err(io::Error::other)?;
         let report = run_one(&mut runner, spec, requests, reply_pipe)
             .unwrap_or_else(RunReport::of_host_error);
@@ -288,6 +300,7 @@ fn move_to_files(outputs: &mut [Output], folder: &Path) -> io::Result<()> {
     if total <= INLINE_BYTES_MAX {
         return Ok(());
     }
+    request_disk_space(total + FILE_OVERHEAD_BYTES * outputs.len() as u64)?;
     for (index, output) in outputs.iter_mut().enumerate() {
         // Files are numbered, so that no name from a guest reaches the host's file system.
         let path = folder.join(format!("output-{index}"));

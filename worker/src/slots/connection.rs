@@ -168,13 +168,18 @@ impl Connection {
         process::cpu_time(&self.child)
     }
 
-    pub(super) async fn send_run(&mut self, spec: &RunSpec) -> Result<(), SlotError> {
+    pub(super) async fn send_run(
+        &mut self,
+        spec: &RunSpec,
+        has_disk_quota: bool,
+    ) -> Result<(), SlotError> {
         // A stopped process would not read the request.
         process::resume(&self.child);
         process::limit_run(&self.child, spec);
         self.broker.iter().for_each(|broker| broker.allow(spec));
         self.runs += 1;
-        self.send(SlotRequest::Run(Box::new(wire::from_spec(spec, self.runs)))).await
+        let run = v1::Run { has_disk_quota, ..wire::from_spec(spec, self.runs) };
+        self.send(SlotRequest::Run(Box::new(run))).await
     }
 
     pub(super) async fn send(&mut self, request: SlotRequest) -> Result<(), SlotError> {

@@ -5,7 +5,8 @@
 //! therefore arrive before its run starts or after it ends, so it carries the run's number.
 
 use std::io::{self, Read};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Condvar, Mutex, PoisonError};
 
 use manyhands_proto::internal::{SlotControl, SlotControlFrame};
 use manyhands_proto::slot::v1;
@@ -15,7 +16,14 @@ use crate::slots::frame;
 
 /// Delivers control commands to the latest run.
 #[derive(Debug, Default)]
-pub(super) struct ControlChannel(Mutex<LatestRun>);
+pub(super) struct ControlChannel {
+    latest: Mutex<LatestRun>,
+    /// Whether the current run must ask the worker for disk space.
+    pub(super) has_disk_quota: AtomicBool,
+    /// The worker's reply to a request for disk space, until the guest thread takes it.
+    is_disk_granted: Mutex<Option<bool>>,
+    has_replied: Condvar,
+}
 
 #[derive(Debug, Default)]
 struct LatestRun {
@@ -27,11 +35,18 @@ impl ControlChannel {
     /// The pending requests of run `number`; `None` if a later run is known.
     pub(super) fn requests(&self, number: u64) -> Option<Arc<Requests>> {
         // Poisoning does not matter, because any panic exits the process.
-        let mut latest = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut latest = self.latest.lock().unwrap_or_else(PoisonError::into_inner);
         if number > latest.number {
             *latest = LatestRun { number, requests: Arc::default() };
         }
         (number == latest.number).then(|| Arc::clone(&latest.requests))
+    }
+
+    /// Waits for the reply to a request for disk space.
+    pub(super) fn wait_for_disk(&self) -> bool {
+        let reply = self.is_disk_granted.lock().unwrap_or_else(PoisonError::into_inner);
+        let reply = self.has_replied.wait_while(reply, |reply| reply.is_none());
+        reply.unwrap_or_else(PoisonError::into_inner).take() == Some(true)
     }
 
     /// Delivers commands until the worker closes the pipe, or a run times out. Returns the report
@@ -45,6 +60,11 @@ impl ControlChannel {
             match command {
                 SlotControl::CheckpointNow(v1::CheckpointNow {}) => requests.checkpoint(),
                 SlotControl::Drain(v1::Drain {}) => requests.drain(),
+                SlotControl::IsDiskGranted(is_granted) => {
+                    *self.is_disk_granted.lock().unwrap_or_else(PoisonError::into_inner) =
+                        Some(is_granted);
+                    self.has_replied.notify_one();
+                }
                 SlotControl::TimeOut(v1::TimeOut {}) => return Ok(Some(requests.timeout_report())),
             }
         }

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::io;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use manyhands_proto::internal::SlotRequest;
@@ -14,6 +15,7 @@ use tokio::time::{Interval, MissedTickBehavior, interval};
 
 use super::tier::code_file;
 use crate::cache::blocking;
+use crate::disk_quota::DiskQuota;
 use crate::isolation::StartAttempt;
 use crate::os::encode_path;
 use crate::slots::command::{Priority, SlotCommand};
@@ -152,6 +154,13 @@ impl Optimiser {
     /// # Errors
     /// If the compiler has failed, or the code cannot be stored.
     pub async fn finish(self) -> Result<(), OptimiserError> {
+        self.finish_within(None).await
+    }
+
+    pub(crate) async fn finish_within(
+        self,
+        quota: Option<&Arc<DiskQuota>>,
+    ) -> Result<(), OptimiserError> {
         let Self { spec, target, connection, object, .. } = self;
         let (_, exit) = connection.kill().await;
         if object.is_empty() {
@@ -159,6 +168,8 @@ impl Optimiser {
                 exit.replace("the program's process", "the compiler"),
             ));
         }
+        let space = quota.map(|quota| quota.reserve(object.len() as u64)).transpose();
+        let _space = space.map_err(|error| OptimiserError::Failed(error.to_string()))?;
         blocking(move || {
             Object::link(&object).map_err(|error| OptimiserError::Failed(error.to_string()))?;
             Ok(code_file::write(&target, &spec.functions, &object)?)

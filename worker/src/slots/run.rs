@@ -3,6 +3,7 @@
 
 use std::io;
 use std::process::ExitStatus;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::BytesMut;
@@ -17,6 +18,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Interval, MissedTickBehavior, interval, timeout};
 use tokio_stream::StreamExt;
 
+use crate::disk_quota::{DiskGrant, DiskQuota};
 use crate::slots::command::RunSpec;
 use crate::slots::connection::Connection;
 use crate::slots::run_folders::RunFolders;
@@ -135,6 +137,9 @@ pub struct Run<'a> {
     ticker: Interval,
     meter: Meter,
     folders: RunFolders,
+    quota: Option<Arc<DiskQuota>>,
+    /// The space for what the process is writing.
+    space: Option<DiskGrant>,
     is_finished: bool,
     /// Whether this worker stopped the process.
     is_paused: bool,
@@ -153,7 +158,11 @@ enum Cause {
 
 impl<'a> Run<'a> {
     /// Tracks a run whose request was just sent.
-    pub(super) fn new(connection: &'a mut Option<Connection>, spec: &RunSpec) -> Self {
+    pub(super) fn new(
+        connection: &'a mut Option<Connection>,
+        spec: &RunSpec,
+        quota: Option<Arc<DiskQuota>>,
+    ) -> Self {
         let mut ticker = interval(TICK);
         ticker.set_missed_tick_behavior(MissedTickBehavior::Delay);
         ticker.reset();
@@ -178,6 +187,8 @@ impl<'a> Run<'a> {
             ticker,
             meter,
             folders: RunFolders::new(spec),
+            quota,
+            space: None,
             is_finished: false,
             is_paused: false,
         }
@@ -231,6 +242,7 @@ impl<'a> Run<'a> {
 
     async fn on_reply(&mut self, bytes: &[u8]) -> Option<SlotEvent> {
         let result = match decode_slot_reply(bytes) {
+            Ok(SlotReply::NeedsDiskBytes(bytes)) => return self.grant_space(bytes).await,
             Ok(reply) => self.handle_reply(reply).map_err(|error| error.to_string()),
             Err(error) => Err(error.to_string()),
         };
@@ -238,6 +250,12 @@ impl<'a> Run<'a> {
             Ok(event) => event,
             Err(message) => Some(self.on_protocol_error(&message).await),
         }
+    }
+
+    async fn grant_space(&mut self, bytes: u64) -> Option<SlotEvent> {
+        self.space = None;
+        self.space = self.quota.as_ref().and_then(|quota| quota.reserve(bytes).ok());
+        self.send_control(SlotControl::IsDiskGranted(self.space.is_some())).await
     }
 
     fn handle_reply(&mut self, reply: SlotReply) -> Result<Option<SlotEvent>, WireError> {
@@ -251,11 +269,13 @@ impl<'a> Run<'a> {
                 (self.meter.ppm, self.meter.step) = (progress.ppm, progress.step);
                 Ok(None)
             }
+            SlotReply::NeedsDiskBytes(_) => Ok(None),
             SlotReply::Preview(bytes) => Ok(Preview::parse(bytes).map(SlotEvent::Preview)),
             SlotReply::Profile(it) => Ok(Some(SlotEvent::Profile(wire::to_profile(&it)))),
             SlotReply::Checkpointed(message) => {
                 let checkpoint = wire::to_checkpointed(&message)?;
                 self.folders.check_checkpoint(&checkpoint)?;
+                self.space = None;
                 Ok(Some(SlotEvent::Checkpointed(checkpoint)))
             }
             SlotReply::Ended(message) => {
@@ -319,7 +339,11 @@ impl<'a> Run<'a> {
                 SlotControl::Drain(v1::Drain {})
             }
         };
-        match timeout(CONTROL_TIMEOUT, connection.send_control(message)).await {
+        self.send_control(message).await
+    }
+
+    async fn send_control(&mut self, message: SlotControl) -> Option<SlotEvent> {
+        match timeout(CONTROL_TIMEOUT, self.connection.as_mut()?.send_control(message)).await {
             // If the socket is broken, the reply pipe closes too, which reports the cause.
             Ok(Ok(()) | Err(_)) => None,
             Err(_elapsed) => {

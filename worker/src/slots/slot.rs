@@ -1,8 +1,10 @@
 //! The worker's handle to a slot, which starts and replaces the slot's process as needed.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
-use crate::isolation::IsolationLayer;
+use crate::disk_quota::DiskQuota;
+use crate::isolation::{AllowedPaths, IsolationLayer};
 use crate::slots::command::{RunSpec, SlotCommand, TierMode};
 use crate::slots::connection::{Connection, SlotError};
 use crate::slots::run::Run;
@@ -19,13 +21,29 @@ pub struct Slot {
     connection: Option<Connection>,
     /// The module and the mode that the process is sealed for, if any.
     sealed: Option<([u8; 32], TierMode)>,
+    quota: Option<Arc<DiskQuota>>,
 }
 
 impl Slot {
     /// Creates a slot without starting its process.
     #[must_use]
     pub const fn new(command: SlotCommand) -> Self {
-        Self { command, known_modules: VecDeque::new(), connection: None, sealed: None }
+        Self {
+            command,
+            known_modules: VecDeque::new(),
+            connection: None,
+            sealed: None,
+            quota: None,
+        }
+    }
+
+    /// Makes the slot obtain space from `quota` before it writes a file.
+    pub(crate) fn with_quota(self, quota: Arc<DiskQuota>) -> Self {
+        Self { quota: Some(quota), ..self }
+    }
+
+    pub(crate) fn allowed_paths(&self) -> &AllowedPaths {
+        self.command.allowed_paths()
     }
 
     /// The process id, if the process is running.
@@ -95,12 +113,12 @@ impl Slot {
         }
         self.warm_up().await?;
         if let Some(connection) = &mut self.connection {
-            match connection.send_run(spec).await {
+            match connection.send_run(spec, self.quota.is_some()).await {
                 // If the process died between runs, this run's first event reports that.
                 Ok(()) | Err(SlotError::Pipe(_)) => {}
                 Err(other) => return Err(other),
             }
         }
-        Ok(Run::new(&mut self.connection, spec))
+        Ok(Run::new(&mut self.connection, spec, self.quota.clone()))
     }
 }

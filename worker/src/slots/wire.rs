@@ -100,6 +100,7 @@ pub(super) fn from_spec(spec: &RunSpec, number: u64) -> v1::Run {
         }),
         image_path: optional(&spec.image),
         is_sampled: spec.tier != TierMode::Off,
+        has_disk_quota: false,
     }
 }
 

@@ -1,13 +1,14 @@
 //! Sets up native jobs for the projects in which the machine's owner allows them.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use manyhands_core::internal::{Isa, NativeOffer};
 use manyhands_image::remove_tree;
 
-use crate::agent::NativeAllowance;
+use crate::agent::{NativeAllowance, NativeAllowances};
 use crate::config::{Config, ProjectConfig};
-use crate::data_folder::DataFolder;
+use crate::data_folder::{DataFolder, coordinator_name};
 use crate::slots::native::{ImageStore, Runner, RunnerOptions, has_pinned_level, unpack_image};
 use crate::slots::{SlotProgram, WorkerCgroups};
 
@@ -38,8 +39,25 @@ pub(super) async fn open_runner(
     runner.await.inspect_err(|error| tracing::warn!("no native job will run: {error}")).ok()
 }
 
-/// What the owner allows a project's native jobs, given that there is a runner.
-pub(super) fn allowance(
+/// Only the projects that the worker starts with can have native jobs, and only with a runner.
+pub(super) fn allowances(
+    data_folder: &Arc<DataFolder>,
+    config: &Config,
+    has_runner: bool,
+) -> NativeAllowances {
+    let (data_folder, config) = (Arc::clone(data_folder), config.clone());
+    Box::new(move |invite| {
+        let is_same =
+            |it: &&ProjectConfig| coordinator_name(&it.invite) == coordinator_name(invite);
+        allowance(
+            &data_folder,
+            &config,
+            config.projects.iter().find(is_same).filter(|_| has_runner)?,
+        )
+    })
+}
+
+fn allowance(
     data_folder: &DataFolder,
     config: &Config,
     project: &ProjectConfig,

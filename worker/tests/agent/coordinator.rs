@@ -105,6 +105,7 @@ impl Coordinator {
             .send(Out::Welcome(v1::Welcome {
                 host: 7,
                 has_remote_control: false,
+                farewell: None,
                 heartbeat_ms: 1000,
                 inline_bytes_max: INLINE_BYTES_MAX,
                 batch_max: 100,

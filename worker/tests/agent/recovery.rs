@@ -1,7 +1,8 @@
 //! Recovery from lost connections and worker restarts, and conflicts over the data folder.
 
 use manyhands_worker::internal::WorkerFolderError;
-use manyhands_worker::{DataFolderError, Stop, WorkerError};
+use manyhands_worker::personal_data::Folder;
+use manyhands_worker::{DataFolderError, Stop};
 
 use super::coordinator::Coordinator;
 use super::harness::{COUNT, COUNT_STEPS, HELLO, Harness, LOOP, Worker, output, replica};
@@ -110,13 +111,15 @@ async fn two_workers_do_not_share_a_folder() {
 }
 
 #[tokio::test]
-async fn folder_belongs_to_one_coordinator() {
+async fn another_coordinator_gets_its_own_key_and_folder() {
     let harness = Harness::start().await;
     harness.worker.stop(Stop::Drain).await.unwrap();
     let key = "ivwhxdfoakdtjjz3jfchp7bcv5ewoqaqgqwxmxlkx2kvl6cwipda";
-    let other = format!("manyhands://192.0.2.1:1/#{key}");
-    let refused = Worker::start(harness.dir.path(), &other).join().await.unwrap_err();
-    assert!(matches!(refused, WorkerError::OtherCoordinator { .. }), "{refused}");
+    let other = format!("manyhands://127.0.0.1:1/#{key}");
+    Worker::start(harness.dir.path(), &other).stop(Stop::Now).await.unwrap();
+    let hosts = Folder::peek(harness.dir.path()).unwrap().hosts;
+    assert_eq!([hosts[0].enrolment.is_some(), hosts[1].enrolment.is_some()], [true, false]);
+    assert_ne!(hosts[0].key, hosts[1].key);
 }
 
 #[tokio::test]

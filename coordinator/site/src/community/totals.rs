@@ -171,18 +171,24 @@ pub(crate) fn count_above(db: &dyn Sql, credit: MicroCredits) -> Result<u64> {
     Ok(db.number(sql, [credit.0.cast_signed()])?.unwrap_or(0))
 }
 
-/// The number of jobs that a volunteer computed for, and the totals of the newest ten.
-pub(crate) fn jobs(db: &dyn Sql, volunteer: VolunteerId) -> Result<(u64, Vec<(JobId, Totals)>)> {
-    let key = [volunteer.0.cast_signed()];
-    let count_sql = "select count(*) from helped where volunteer = ?1 and results > 0";
-    let list_sql = "select credit, results, job from helped where volunteer = ?1 and results > 0
-                    order by job desc limit 10";
-    Ok((
-        db.number(count_sql, key)?.unwrap_or(0),
-        db.list(list_sql, key, |(credit, results, job)| {
-            Ok((JobId(count(job)), decode(credit, results)))
-        })?,
-    ))
+/// The number of jobs that a volunteer computed for.
+pub(crate) fn job_count(db: &dyn Sql, volunteer: VolunteerId) -> Result<u64> {
+    let sql = "select count(*) from helped where volunteer = ?1 and results > 0";
+    Ok(db.number(sql, [volunteer.0.cast_signed()])?.unwrap_or(0))
+}
+
+/// A page of a volunteer's totals by job, newest first.
+pub(crate) fn jobs(
+    db: &dyn Sql,
+    volunteer: VolunteerId,
+    before: Option<JobId>,
+) -> Result<Vec<(JobId, Totals)>> {
+    let before = before.and_then(|job| i64::try_from(job.0).ok()).unwrap_or(i64::MAX);
+    let sql = "select credit, results, job from helped
+               where volunteer = ?1 and job < ?2 and results > 0 order by job desc limit ?3";
+    db.list(sql, params![volunteer.0.cast_signed(), before, PAGE_SIZE], |(credit, results, job)| {
+        Ok((JobId(count(job)), decode(credit, results)))
+    })
 }
 
 /// A page of volunteers by descending credit. Without a `team` or a `search` text for names, only
@@ -263,7 +269,8 @@ mod tests {
         assert_eq!(board(Period::day(now)), [(1, 2)]);
         LedgerSums { rows: 1, ..LedgerSums::default() }.store(&db, 5, now).unwrap();
         assert_eq!(summed_rows(&db).unwrap(), 6, "rows are not added twice");
-        assert_eq!(jobs(&db, VolunteerId(3)).unwrap(), (0, Vec::new()));
+        assert_eq!(job_count(&db, VolunteerId(3)).unwrap(), 0);
+        assert_eq!(jobs(&db, VolunteerId(3), None).unwrap(), []);
         let days = daily_credit(&db, VolunteerId(2), now).unwrap();
         assert_eq!(days.iter().rev().position(|credit| credit.0 == 7), Some(22));
 

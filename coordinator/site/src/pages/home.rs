@@ -8,7 +8,7 @@ use super::counters::Counters;
 use super::{compute, jobs, news};
 use crate::community::totals::ALL_VOLUNTEERS;
 use crate::community::{papers, totals};
-use crate::widgets::paper_list;
+use crate::widgets::{farewell, paper_list};
 use crate::{Context, PageResult, chart, clock, layout, markdown};
 
 /// The length of each list on the page.
@@ -36,7 +36,8 @@ pub(crate) async fn page(cx: &Context) -> PageResult {
         section.about {
             @if !about.0.contains("<h1>") { h1 { bdi { (site.config.name) } } }
             (about)
-            p.buttons { (join) (compute::button(cx)) }
+            @if let Some(notice) = farewell(cx) { (notice) }
+            @else { p.buttons { (join) (compute::button(cx)) } }
         }
         section.stack data-live {
             h2 { (cx.t("Verified work")) }

@@ -9,6 +9,10 @@ use crate::config::Browsers;
 use crate::{Context, PageResult, layout, public_invite, widgets};
 
 pub(crate) async fn page(cx: &Context) -> PageResult {
+    if let Some(notice) = widgets::farewell(cx) {
+        let content = html! { h1 { (cx.t("Thank you")) } (notice) };
+        return Ok(layout::page(cx, cx.t("Join"), &content));
+    }
     let invite = public_invite::usable(&cx.site).await?;
     let programs = cx.site.info.releases.programs().await;
     let tips = [

@@ -2,6 +2,7 @@
 
 pub(crate) mod account;
 pub(crate) mod computers;
+mod history;
 mod record;
 
 use manyhands_core::base::id::VolunteerId;
@@ -14,12 +15,13 @@ use crate::widgets::{confirm_form, day, field, form};
 use crate::{Context, PageResult, clock, layout};
 
 pub(crate) async fn public_page(cx: &Context) -> PageResult {
-    let record = Record::read(cx, owner(cx).await?).await?;
+    let id = owner(cx).await?;
+    let (record, history) = (Record::read(cx, id).await?, history::render(cx, id).await?);
     let name =
         Some(&record.profile.name).filter(|name| !name.is_empty()).ok_or_else(|| cx.not_found())?;
     let content = html! {
         h1 { bdi { (name) } }
-        (record.render(cx))
+        (record.render(cx, &history))
         @if cx.may(rules::OPERATE) {
             @let warning = cx.t("The volunteer will be anonymous again.");
             (confirm_form("unname", cx.t("Remove the name"), warning, &html! {}))
@@ -50,7 +52,7 @@ pub(crate) async fn remove_name(cx: &Context) -> PageResult {
 
 pub(crate) async fn my_page(cx: &Context) -> PageResult {
     let id = cx.require_volunteer()?;
-    let record = Record::read(cx, id).await?;
+    let (record, history) = (Record::read(cx, id).await?, history::render(cx, id).await?);
     let owner = account::volunteer(cx).await?;
     let is_managed = owner.name.is_some();
     let computers = computers::list(cx, &owner).await?;
@@ -84,7 +86,7 @@ pub(crate) async fn my_page(cx: &Context) -> PageResult {
                 a href="/me/account#recovery" { (cx.t("Create a recovery code")) }
             } }
         }
-        div.stack data-live { (record.render(cx)) }
+        div.stack data-live { (record.render(cx, &history)) }
         section {
             h2 { (cx.t("Name and team")) }
             p { (cx.t("If you enter a name, this page becomes public, except for the list of \

@@ -17,7 +17,7 @@ use crate::engine::unit::advance::{advance, reannounce};
 use crate::engine::unit::{equivocation, late};
 use crate::engine::work::fair_share;
 use crate::host::Host;
-use crate::host::errors::{HostErrors, Pauses};
+use crate::host::errors::{DECLINED, HostErrors, Pauses};
 use crate::internal::CommitmentMismatch;
 use crate::store::{Store, StoreError};
 use crate::trust::commitment::{Commitment, Salt};
@@ -168,8 +168,11 @@ fn classify_failure(rows: &Rows, id: ReplicaId, outcome: &Outcome) -> Option<Fai
     if rows.host(replica.host).capabilities.is_browser() {
         return None;
     }
-    if !matches!(outcome, Outcome::HostError { .. }) {
+    let Outcome::HostError { message } = outcome else {
         return outcome.machine_limit().map(|_| Failure::Limit);
+    };
+    if message.starts_with(DECLINED) {
+        return None;
     }
     let was_healthy = rows.host(replica.host).backoff(id.unit.job).is_none();
     let is_first =
@@ -188,7 +191,8 @@ fn update_host_errors(
     let job = unit.job;
     match outcome {
         Outcome::HostError { message } => {
-            host.counters.error = host.counters.error.saturating_add(1);
+            let is_fault = !message.starts_with(DECLINED);
+            host.counters.error = host.counters.error.saturating_add(is_fault.into());
             let pauses = Pauses { base: cx.settings.backoff_base, max: cx.settings.backoff_max };
             // A host's last error is shown with other jobs, and to every administrator.
             let hint =

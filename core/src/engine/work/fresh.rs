@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 use super::lease_budget::LeaseBudget;
 use super::role::Role;
 use crate::base::id::{HostId, JobId, UnitId};
+use crate::base::time::Span;
 use crate::engine::state::rows::Rows;
 use crate::job::Job;
 use crate::job::file_axis::FileAxis;
@@ -34,6 +35,9 @@ const MISSES_MAX: u32 = 64;
 
 /// Jobs with fewer units are not reordered by length.
 const REORDER_UNITS_MIN: u32 = 64;
+
+/// With shorter units, a round trip for each costs a noticeable part of the time.
+const SHORT_RUN: Span = Span::seconds(1);
 
 /// Maximum number of files that one request tries. Most of them have a cursor, and need no reads.
 const FILES_MAX: u32 = 256;
@@ -94,17 +98,33 @@ pub(crate) fn find(
     locality: &mut Locality,
 ) -> Result<Fresh, StoreError> {
     let mut fresh = Fresh::default();
+    let is_blocked = is_queue_blocked(job, &budget);
     let units = &mut fresh.units;
     let search = BandSearch { store, job, budget: &mut budget, misses_left: MISSES_MAX, units };
     match axis(job, role) {
         Some(axis) => search.choose_by_file(axis, locality)?,
-        None if role == Role::Voter => search.choose_by_length(locality)?,
-        // A job with a confidence must follow its secret order.
+        None if role == Role::Voter && !is_blocked => search.choose_by_length(locality)?,
+        // A job with a confidence must always follow its secret order.
         None => {}
     }
     fresh.out_of_order = u32::try_from(fresh.units.len()).unwrap_or(u32::MAX);
     fill_in_order(store, job, &mut budget, &mut fresh)?;
     Ok(fresh)
+}
+
+/// Whether the job order has just reached a band without reports, after short units. No unit can be
+/// queued until that band has one, so it gets the next free slot before any other band.
+fn is_queue_blocked(
+    job: &Job,
+    AllocationBudget { estimates, host, .. }: &AllocationBudget<'_>,
+) -> bool {
+    let Some(at) = Some(job.order_at()).filter(|at| (1..job.units_total).contains(at)) else {
+        return false;
+    };
+    let [last, next] = [at - 1, at].map(|nth| job.order.index(nth, job.units_total));
+    !estimates.has_samples_near(job.id, next)
+        && estimates.has_samples_near(job.id, last)
+        && estimates.run_time(job.id, last, *host).is_some_and(|run| run < SHORT_RUN)
 }
 
 /// The job's file axis, if locality scheduling applies to a host in this role.

@@ -10,6 +10,7 @@ use super::{ControlCommand, Governor, LastTick};
 use crate::base::time::Span;
 
 const NO_IDLE_SENSOR: &str = "cannot detect user activity; set `always = true` to compute anyway";
+const IN_USE_LIMITS: &str = "cannot detect user activity, so `[limits.in_use]` applies";
 
 impl Governor {
     /// A one-line status, such as ``paused by rule `heat`: temperature is 86.5 °C (when …)``.
@@ -78,11 +79,13 @@ impl Governor {
             Reason::Snoozed => format!("snoozed for another {}", self.snooze_left()),
             Reason::Rule(name) => return self.describe_rule(name, is_pause),
             Reason::InUse => "this machine is in use".to_owned(),
+            &Reason::ACTIVITY_UNKNOWN if self.is_dedicated => IN_USE_LIMITS.to_owned(),
             &Reason::ACTIVITY_UNKNOWN => NO_IDLE_SENSOR.to_owned(),
             Reason::Load => "other programs need the CPU".to_owned(),
             Reason::Limits => "the core and memory limits are too low for one unit".to_owned(),
             Reason::DiskBudget => "the daily disk write budget is used up".to_owned(),
             Reason::NetworkBudget
+            | Reason::MonthlyNetworkBudget
             | Reason::NoWork
             | &Reason::COORDINATOR_UNREACHABLE
             | Reason::Refused

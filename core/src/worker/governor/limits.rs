@@ -53,6 +53,8 @@ pub struct Limits {
     pub yields: bool,
     /// Daily limit on bytes sent and received, if any.
     pub network_day_bytes: Option<u64>,
+    /// The same for a calendar month.
+    pub network_month_bytes: Option<u64>,
     /// Daily limit on blob and checkpoint bytes written to disk, if any. Reaching it pauses the
     /// worker until the next day, since running programs would keep writing checkpoints.
     pub disk_day_bytes: Option<u64>,
@@ -73,6 +75,7 @@ impl Limits {
             idle_after: Span::minutes(3),
             yields: true,
             network_day_bytes: None,
+            network_month_bytes: None,
             disk_day_bytes: None,
             memory_after: Span::minutes(10),
         }

@@ -40,12 +40,14 @@ pub enum Reason {
     Finishing,
     /// The machine was asleep, or too overloaded to run the governor.
     Asleep,
+    /// The monthly network budget is used up.
+    MonthlyNetworkBudget,
 }
 
 const RULE_PREFIX: &str = "rule:";
 
 /// All reasons except rules.
-const FIXED: [Reason; 14] = [
+const FIXED: [Reason; 15] = [
     Reason::Paused,
     Reason::Snoozed,
     Reason::InUse,
@@ -60,6 +62,7 @@ const FIXED: [Reason; 14] = [
     Reason::Fetching,
     Reason::Finishing,
     Reason::Asleep,
+    Reason::MonthlyNetworkBudget,
 ];
 
 impl Reason {
@@ -85,6 +88,9 @@ impl Reason {
             Self::Load => ("load", "other programs to free the CPU"),
             Self::Limits => ("limits", "higher core or memory limits"),
             Self::NetworkBudget => ("network-budget", "the daily network budget to reset"),
+            Self::MonthlyNetworkBudget => {
+                ("monthly-network-budget", "the monthly network budget to reset")
+            }
             Self::DiskBudget => ("disk-budget", "the daily disk write budget to reset"),
             Self::NoWork => ("no-work", "work"),
             Self::Away => ("coordinator-away", "the coordinator"),

@@ -9,6 +9,7 @@ use crate::base::id::ReplicaId;
 use crate::base::key::Key;
 use crate::base::time::Span;
 use crate::host::availability::AvailabilityForecast;
+use crate::host::errors::DECLINED;
 use crate::unit::replica::{CheckpointRef, Usage};
 use crate::worker::retained::Retained;
 
@@ -105,6 +106,8 @@ pub enum FailureKind {
     Host,
     /// Every host would fail in the same way. The message must not depend on the machine.
     Program,
+    /// The unit does not fit the limits that the machine's owner has set.
+    Declined,
 }
 
 impl Failure {
@@ -117,6 +120,9 @@ impl Failure {
     pub(super) fn report(&self, replica: ReplicaId) -> Report {
         if self.kind == FailureKind::Outdated {
             return Report::new(replica, Outcome::Aborted);
+        }
+        if matches!(self.kind, FailureKind::Declined | FailureKind::CacheFull) {
+            return Report::host_error(replica, &format!("{DECLINED}{}", self.message));
         }
         let mut report = Report::host_error(replica, &self.message);
         if let (FailureKind::Program, Outcome::HostError { message }) = (self.kind, &report.outcome)

@@ -85,10 +85,12 @@ impl<R: Resources> ReportQueue<R> {
                 self.backoff.record_failure(now);
                 self.to_upload.push_back(stored);
             }
-            Some(Failure { message, .. }) => {
-                self.outbox.push(Report::host_error(replica, &message));
-                actions.push(Action::VerifyCache);
-                actions.push(Action::ShowError(message));
+            Some(failure) => {
+                self.outbox.push(failure.report(replica));
+                if failure.kind != FailureKind::Declined {
+                    actions.push(Action::VerifyCache);
+                }
+                actions.push(Action::ShowError(failure.message));
             }
         }
     }

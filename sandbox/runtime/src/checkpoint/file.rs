@@ -7,6 +7,7 @@ use std::path::Path;
 use super::format::{self, Header};
 use super::frame::{self, StateReader, StateWriter};
 use super::{CheckpointError, Checkpointed, Identity};
+use crate::disk_space::GatedWriter;
 use crate::file_access::{FileAccess, file_size};
 
 const FILE_NAME: &str = "checkpoint";
@@ -22,7 +23,8 @@ pub(crate) fn write(
     let path = folder.join(FILE_NAME);
     let temporary = folder.join("checkpoint.new");
     let result = FileAccess::Create.open(&temporary).and_then(|mut file| {
-        let Header { state_hash, .. } = frame::write(&mut file, identity, step, encode)?;
+        let Header { state_hash, .. } =
+            frame::write(&mut GatedWriter::new(&mut file), identity, step, encode)?;
         file.sync_all()?;
         drop(file);
         let size_bytes = file_size(&FileAccess::Commit.open(&temporary)?)?;

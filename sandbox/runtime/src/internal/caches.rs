@@ -1,10 +1,13 @@
 //! Reads what this machine has prepared or compiled itself.
 
+use std::fs::File;
 use std::io;
 
+use crate::disk_space::request_disk_space;
+pub use crate::native::code_cache::entry_name;
 use crate::native::program::{module_error, verify};
 use crate::sealed::HASH_BYTES;
-use crate::{HostError, Program, Sandbox};
+use crate::{HostError, Program, Sandbox, Unit, WarmError, WarmImage};
 
 impl Sandbox {
     /// Like [`Self::load`], for a `digest` that this machine has got from preparing a module. The
@@ -23,6 +26,16 @@ impl Sandbox {
         let bytes = read().map_err(module_error)?;
         verify(digest, &bytes)?;
         self.link(*digest, &self.compile(digest, bytes)?)
+    }
+}
+
+impl WarmImage {
+    /// Like [`Self::make`], for a file that counts against the disk quota.
+    ///
+    /// # Errors
+    /// Also if the quota refuses.
+    pub fn make_on_disk(program: &Program, unit: &Unit, file: File) -> Result<Self, WarmError> {
+        Self::make_after(program, unit, file, request_disk_space)
     }
 }
 

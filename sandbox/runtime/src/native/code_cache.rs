@@ -78,8 +78,15 @@ impl CodeCache {
         let mut hasher = blake3::Hasher::new_derive_key("manyhands compiled module v2");
         hasher.update(digest);
         hasher.update(&self.fingerprint);
-        self.folder.join(hasher.finalize().to_hex().as_str())
+        self.folder.join(entry_name(digest, &hasher))
     }
+}
+
+/// The name of a cached file with this key. It starts like the digest of its `module`, so that the
+/// files of a module can be found.
+#[must_use]
+pub fn entry_name(module: &[u8; 32], key: &blake3::Hasher) -> String {
+    format!("{:.16}{}", blake3::Hash::from_bytes(*module).to_hex(), key.finalize().to_hex())
 }
 
 /// On Windows, wasmtime's own way to open a module would stop other processes from touching or

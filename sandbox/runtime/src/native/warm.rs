@@ -54,6 +54,16 @@ impl WarmImage {
     /// # Errors
     /// If the program fails, or the file cannot be written.
     pub fn make(program: &Program, unit: &Unit, file: File) -> Result<Self, WarmError> {
+        Self::make_after(program, unit, file, |_| Ok(()))
+    }
+
+    /// Calls `before_writing` with the size of the memory.
+    pub(crate) fn make_after(
+        program: &Program,
+        unit: &Unit,
+        file: File,
+        before_writing: fn(u64) -> io::Result<()>,
+    ) -> Result<Self, WarmError> {
         let id = expected_id(program, unit);
         let host = HostState::new(unit.for_warm_up()).map_err(|_invalid| WarmError::Program)?;
         let guest = GuestInstance::new(program, host, EventSink::new(None));
@@ -62,6 +72,7 @@ impl WarmImage {
         let mut globals = Vec::new();
         guest.encode_globals(&mut Encoder(&mut globals))?;
         let metadata = [&id[..], &globals].concat();
+        before_writing(guest.memory.data(&guest.store).len() as u64)?;
         let memory = MemoryImage::write(file, guest.memory.data(&guest.store), &metadata)?;
         Ok(Self { id, globals, memory })
     }

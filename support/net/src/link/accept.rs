@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use manyhands_identity::PublicKey;
 use manyhands_identity::endpoint::{LoopbackAddr, NotLoopback};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
@@ -21,6 +22,7 @@ use tokio_stream::Stream;
 
 use super::Connection;
 use super::tls::ServerTls;
+use super::traffic::{Account, MeteredSocket};
 use crate::balancer::LoadBalancers;
 
 /// Delay after `accept` fails, usually for lack of file descriptors, to avoid a busy loop.
@@ -57,6 +59,7 @@ pub struct Incoming {
     tls: Option<ServerTls>,
     bounds: Bounds,
     balancers: LoadBalancers,
+    account: Account,
     permits: Arc<Semaphore>,
     handshakes: JoinSet<Option<Connection>>,
     /// Handshakes in the order in which they started. May include finished ones.
@@ -87,12 +90,17 @@ impl Incoming {
         Self { balancers, ..self }
     }
 
+    pub(crate) fn with_account_of(self, key: &PublicKey) -> Self {
+        Self { account: Account::of(key), ..self }
+    }
+
     fn new(listener: TcpListener, tls: Option<ServerTls>, bounds: Bounds) -> Self {
         Self {
             listener,
             tls,
             bounds,
             balancers: LoadBalancers::default(),
+            account: Account::default(),
             permits: Arc::new(Semaphore::new(bounds.connections_max)),
             handshakes: JoinSet::new(),
             handshake_order: VecDeque::new(),
@@ -109,6 +117,7 @@ impl Incoming {
         };
         self.evict_oldest_handshake();
         let (tls, balancers) = (self.tls.clone(), self.balancers.clone());
+        let socket = MeteredSocket { tcp: socket, account: self.account.clone() };
         let handshake = handshake(tls, balancers, socket, addr, self.bounds.handshake_max);
         let handshake = async move { Some(handshake.await?.with_permit(permit)) };
         self.handshake_order.push_back(self.handshakes.spawn(handshake));
@@ -153,12 +162,12 @@ fn is_connection_error(error: &io::Error) -> bool {
 async fn handshake(
     tls: Option<ServerTls>,
     balancers: LoadBalancers,
-    mut socket: TcpStream,
+    mut socket: MeteredSocket,
     addr: SocketAddr,
     time_limit: Duration,
 ) -> Option<Connection> {
     let established = async {
-        let addr = balancers.read_client_addr(&mut socket, addr).await?;
+        let addr = balancers.read_client_addr(&mut socket.tcp, addr).await?;
         match tls {
             Some(tls) => Connection::accept_tls(tls, socket, addr).await,
             None => Connection::plain(socket, addr),

@@ -16,6 +16,7 @@ use tokio::time::timeout;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport;
 
+use super::traffic::{Account, MeteredSocket};
 use super::{Address, AssertKey, Connection, Endpoint, WrongKey, proxy, tls};
 use crate::internal::DiscoveryTimedOut;
 use crate::mdns::Search;
@@ -144,7 +145,9 @@ async fn dial(
         Endpoint::Plain(_) => AssertKey::new(identity.public_key()),
         Endpoint::Pinned { .. } | LanEndpoint(_) => AssertKey::disabled(),
     };
-    let channel = start_http2(endpoint, identity, open(limit, endpoint, identity).await?).await?;
+    let account = Account::of(&identity.public_key());
+    let connection = open(limit, endpoint, identity, &account).await?;
+    let channel = start_http2(endpoint, identity, account, connection).await?;
     Ok(InterceptedService::new(channel, interceptor))
 }
 
@@ -152,15 +155,18 @@ async fn open(
     limit: Duration,
     endpoint: &Endpoint,
     identity: &Identity,
+    account: &Account,
 ) -> Result<Connection, LinkError> {
+    let unreachable = |source| LinkError::Unreachable { endpoint: endpoint.to_string(), source };
+    account.admit(0).map_err(unreachable)?;
     let dial = async {
         match endpoint {
-            Endpoint::Pinned { address, key } => dial_tls(address, *key, identity).await,
+            Endpoint::Pinned { address, key } => dial_tls(address, *key, identity, account).await,
             LanEndpoint(key) => {
                 let address = discover(*key, limit / 2).await.ok_or(DiscoveryTimedOut)?;
-                dial_tls(&address, *key, identity).await
+                dial_tls(&address, *key, identity, account).await
             }
-            Endpoint::Plain(addr) => dial_plain((*addr).into()).await,
+            Endpoint::Plain(addr) => dial_plain((*addr).into(), account.clone()).await,
         }
     };
     let expired = |_elapsed| LinkError::TimedOut { endpoint: endpoint.to_string(), within: limit };
@@ -177,6 +183,7 @@ async fn dial_tls(
     address: &Address,
     key: PublicKey,
     identity: &Identity,
+    account: &Account,
 ) -> Result<Connection, LinkError> {
     let config = &tls::client_config(identity, key)?;
     let endpoint = || address.to_string();
@@ -184,8 +191,10 @@ async fn dial_tls(
         Some(keys) => LinkError::WrongKey { endpoint: endpoint(), keys },
         None => LinkError::Handshake { endpoint: endpoint(), source: error },
     };
-    let handshake =
-        async |socket| Connection::connect_tls(Arc::clone(config), socket).await.map_err(tls_error);
+    let handshake = async |tcp| {
+        let socket = MeteredSocket { tcp, account: account.clone() };
+        Connection::connect_tls(Arc::clone(config), socket).await.map_err(tls_error)
+    };
     let direct = async {
         let socket = TcpStream::connect((address.host(), address.port())).await;
         let unreachable = |source| LinkError::Unreachable { endpoint: endpoint(), source };
@@ -233,8 +242,10 @@ async fn race<T>(
     }
 }
 
-async fn dial_plain(addr: SocketAddr) -> Result<Connection, LinkError> {
-    let dial = async { Connection::plain(TcpStream::connect(addr).await?, addr) };
+async fn dial_plain(addr: SocketAddr, account: Account) -> Result<Connection, LinkError> {
+    let dial = async {
+        Connection::plain(MeteredSocket { tcp: TcpStream::connect(addr).await?, account }, addr)
+    };
     dial.await.map_err(|source| LinkError::Unreachable { endpoint: addr.to_string(), source })
 }
 
@@ -250,17 +261,19 @@ fn wrong_key(error: &io::Error) -> Option<WrongKey> {
 async fn start_http2(
     endpoint: &Endpoint,
     identity: &Identity,
+    account: Account,
     connection: Connection,
 ) -> Result<transport::Channel, LinkError> {
     let http2_error = |source| LinkError::Http2 { endpoint: endpoint.to_string(), source };
-    let (mut first, target) = (Some(connection), Arc::new((endpoint.clone(), identity.clone())));
+    let (mut first, target) =
+        (Some(connection), Arc::new((endpoint.clone(), identity.clone(), account)));
     let lost = |_error| io::Error::new(io::ErrorKind::NotConnected, "the connection was lost");
     let connector = tower::service_fn(move |_uri| {
         let (first, target) = (first.take(), Arc::clone(&target));
         Box::pin(async move {
             let connection = match first {
                 Some(connection) => connection,
-                None => open(CONNECT_MAX, &target.0, &target.1).await.map_err(lost)?,
+                None => open(CONNECT_MAX, &target.0, &target.1, &target.2).await.map_err(lost)?,
             };
             Ok::<_, io::Error>(TokioIo::new(connection))
         })

@@ -10,7 +10,6 @@ use rustls::pki_types::ServerName;
 use rustls::server::Acceptor;
 use rustls::{ClientConfig, CommonState};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::net::TcpStream;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio_rustls::{LazyConfigAcceptor, TlsConnector, TlsStream};
 use tokio_util::either::Either;
@@ -18,11 +17,12 @@ use tonic::transport::server::Connected;
 
 use super::peer::Proof;
 use super::tls::{self, ALPN_HTTP2, ServerTls};
+use super::traffic::MeteredSocket;
 
 /// A byte stream to a peer, with the peer's authenticated identity.
 #[derive(Debug)]
 pub struct Connection {
-    io: Either<Box<TlsStream<TcpStream>>, TcpStream>,
+    io: Either<Box<TlsStream<MeteredSocket>>, MeteredSocket>,
     proof: Proof,
     /// Counts against the listener's connection limit until the connection is dropped.
     _permit: Option<OwnedSemaphorePermit>,
@@ -32,10 +32,10 @@ impl Connection {
     /// Performs the server side of the handshake. The caller must apply a timeout.
     pub(super) async fn accept_tls(
         tls: ServerTls,
-        socket: TcpStream,
+        socket: MeteredSocket,
         addr: SocketAddr,
     ) -> io::Result<Self> {
-        socket.set_nodelay(true)?;
+        socket.tcp.set_nodelay(true)?;
         let handshake = LazyConfigAcceptor::new(Acceptor::default(), socket).await?;
         let config = tls.select_config(&handshake.client_hello());
         let stream = handshake.into_stream(config).await?;
@@ -45,10 +45,10 @@ impl Connection {
     /// Performs the client side of the handshake. The caller must apply a timeout.
     pub(super) async fn connect_tls(
         config: Arc<ClientConfig>,
-        socket: TcpStream,
+        socket: MeteredSocket,
     ) -> io::Result<Self> {
-        socket.set_nodelay(true)?;
-        let addr = socket.peer_addr()?;
+        socket.tcp.set_nodelay(true)?;
+        let addr = socket.tcp.peer_addr()?;
         // The server name is neither sent nor checked: the pinned key identifies the server.
         let name = ServerName::from(addr.ip());
         let stream = TlsConnector::from(config).connect(name, socket).await?;
@@ -56,8 +56,8 @@ impl Connection {
     }
 
     /// Wraps a plain-text socket, on either side.
-    pub(super) fn plain(socket: TcpStream, addr: SocketAddr) -> io::Result<Self> {
-        socket.set_nodelay(true)?;
+    pub(super) fn plain(socket: MeteredSocket, addr: SocketAddr) -> io::Result<Self> {
+        socket.tcp.set_nodelay(true)?;
         Ok(Self { io: Either::Right(socket), proof: Proof::Plain { addr }, _permit: None })
     }
 
@@ -71,7 +71,7 @@ impl Connection {
         Self { _permit: Some(permit), ..self }
     }
 
-    fn from_tls(stream: TlsStream<TcpStream>, addr: SocketAddr) -> io::Result<Self> {
+    fn from_tls(stream: TlsStream<MeteredSocket>, addr: SocketAddr) -> io::Result<Self> {
         let state: &CommonState = stream.get_ref().1;
         let invalid = |error| io::Error::new(io::ErrorKind::InvalidData, error);
         if state.alpn_protocol() != Some(ALPN_HTTP2) {

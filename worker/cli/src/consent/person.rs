@@ -3,7 +3,7 @@
 use std::io::{self, IsTerminal as _};
 
 /// Whether the user can be prompted. Prompts go to stderr, so stdout may be redirected.
-pub(super) fn is_interactive() -> bool {
+pub(crate) fn is_interactive() -> bool {
     io::stdin().is_terminal() && io::stderr().is_terminal()
 }
 

@@ -5,9 +5,7 @@ use manyhands_core::worker::energy::CORE_POWER;
 use manyhands_worker::config::{Mode, Sharing};
 use manyhands_worker::isolation::IsolationLayer;
 
-/// Raise this when the text's meaning changes. Volunteers are then asked again, and their workers
-/// stop until they answer.
-pub(super) const VERSION: u32 = 2;
+pub(super) const VERSION: u32 = manyhands_worker::internal::CONSENT_VERSION;
 
 /// The template. Each line is a paragraph, `label: body`, with `{placeholders}`. `{place}` is the
 /// coordinator's address, and `{walls}` describes the OS-level isolation.
@@ -38,7 +36,10 @@ pub(super) struct Facts {
     pub(super) slots: u32,
     /// Whether programs run at idle priority.
     pub(super) low_priority: bool,
-    pub(super) cache_bytes: u64,
+    /// The limits on disk space, and on the traffic of a day and of a month.
+    pub(super) disk_bytes: u64,
+    pub(super) day_bytes: Option<u64>,
+    pub(super) month_bytes: Option<u64>,
     pub(super) sharing: Sharing,
     /// The path of the consent records.
     pub(super) record: String,
@@ -80,8 +81,8 @@ fn substitute(body: &str, facts: &Facts) -> String {
     };
     let share =
         if facts.low_priority { "only spare CPU time" } else { "a normal share of CPU time" };
-    let cache = size(facts.cache_bytes);
-    let sharing = sharing(&facts.sharing);
+    let disk = size(facts.disk_bytes);
+    let sharing = traffic(facts) + &sharing(&facts.sharing);
     let values = [
         ("{place}", facts.address.as_str()),
         ("{share}", share),
@@ -89,7 +90,7 @@ fn substitute(body: &str, facts: &Facts) -> String {
         ("{watts}", &watts.to_string()),
         ("{slots}", &facts.slots.to_string()),
         ("{kwh}", &kilowatt_hours_a_day(watts)),
-        ("{cache}", &cache),
+        ("{cache}", &disk),
         ("{sharing}", &sharing),
         ("{nickname}", &nickname),
         ("{isa}", &facts.isa),
@@ -102,6 +103,14 @@ fn substitute(body: &str, facts: &Facts) -> String {
     });
     // The template cannot change without asking for consent again, so fix its plural here.
     body.collect::<Vec<_>>().join(" ").replace("all 1 slots compute", "1 slot computes")
+}
+
+/// A sentence about the limits on traffic, if there are any.
+fn traffic(facts: &Facts) -> String {
+    let limits = [(facts.day_bytes, "day"), (facts.month_bytes, "month")].into_iter();
+    let limits: Vec<_> =
+        limits.filter_map(|(bytes, period)| Some(format!("{} a {period}", size(bytes?)))).collect();
+    if limits.is_empty() { String::new() } else { format!("At most {}. ", limits.join(", ")) }
 }
 
 /// Describes the sharing mode and its effect on privacy.
@@ -199,7 +208,9 @@ mod tests {
             isolation: layers.map(|name| layer(name, true)).into(),
             slots: 16,
             low_priority: true,
-            cache_bytes: 4 << 30,
+            disk_bytes: 4 << 30,
+            day_bytes: None,
+            month_bytes: None,
             sharing: Sharing {
                 mode: Mode::Lan,
                 listen: None,
@@ -224,6 +235,7 @@ mod tests {
         facts.low_priority = false;
         facts.isolation[3].set_is_active(false);
         facts.slots = 1024;
+        (facts.day_bytes, facts.month_bytes) = (Some(500 << 20), Some(10 << 30));
         facts.sharing.mode = Mode::Full;
         for text in [typical, for_terminal(&facts)] {
             assert!(text.lines().count() <= 24 - 3, "{}\n{text}", text.lines().count());
@@ -262,6 +274,16 @@ mod tests {
         assert!(text.contains("about 80 W more while all 16 slots compute"), "{text}");
         assert!(text.contains("up to 2.0 kWh a day; an estimate"), "{text}");
         assert!(text.contains("up to 4 GiB"), "{text}");
+    }
+
+    #[test]
+    fn traffic_limits_are_stated() {
+        let facts = Facts { day_bytes: Some(5 << 20), month_bytes: Some(1 << 30), ..facts() };
+        let (terms, _) = for_page(&facts, false);
+        assert!(
+            terms[1].1.contains("results out. At most 5 MiB a day, 1 GiB a month. Large"),
+            "{terms:?}"
+        );
     }
 
     #[test]

@@ -4,15 +4,19 @@ use std::path::{Path, PathBuf};
 
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::plain;
-use manyhands_worker::config::{Config, RawConfig};
-use manyhands_worker::internal::examine_native;
+use manyhands_proto::invite::Invite;
+use manyhands_worker::config::{Config, RawConfig, RawProject};
+use manyhands_worker::consent::project;
+use manyhands_worker::internal::{examine_native, with_project};
 
-use super::definition::{MARKER, Service, ServicePaths, inside_home};
+use super::definition::{MARKER, Service, ServicePaths, inside_home, is_generated};
 use super::files::{self, PlannedFile};
 use super::select::service;
+use super::systemd;
 use crate::context::Context;
 use crate::install::Install;
-use crate::{consent, settings};
+use crate::project_set::ProjectSet;
+use crate::{consent, running, settings};
 
 struct Plan {
     service: Service,
@@ -21,16 +25,22 @@ struct Plan {
     files: Vec<PlannedFile>,
     /// The drop-in of an earlier installation with native jobs, if this one allows none.
     obsolete: Option<PathBuf>,
+    /// Whether the service is installed for other projects, which it keeps.
+    is_addition: bool,
 }
 
 impl Install {
     pub(crate) async fn run(self, context: &Context) -> Result<(), Failure> {
-        let plan = self.plan(context)?;
+        let mut plan = self.plan(context)?;
         if self.print {
             return plan.print(self.no_start, context);
         }
         self.check(&plan)?;
         let slots = settings::slot_program(&self.slot_command)?;
+        if plan.is_addition {
+            let keys: Vec<String> = self.join.iter().map(project).collect();
+            plan.config.projects.retain(|it| keys.contains(&project(&it.invite)));
+        }
         if self.scope.system {
             // The service runs as a different user, and records the consent on its first start.
             for project in &plan.config.projects {
@@ -57,6 +67,9 @@ impl Install {
         if self.no_start {
             return Ok(());
         }
+        if plan.is_addition && self.add_to_running(&plan, context).await? {
+            return Ok(());
+        }
         let mut start = plan.service.start.iter();
         start.try_for_each(|argv| files::run(argv)).map_err(|failure| {
             failure.hint("the service stays installed; `manyhands worker uninstall` removes it")
@@ -70,9 +83,47 @@ impl Install {
         Ok(())
     }
 
+    /// Hands the new projects to the service. Returns whether it is running.
+    async fn add_to_running(&self, plan: &Plan, context: &Context) -> Result<bool, Failure> {
+        let data = &plan.config.data_dir;
+        if self.scope.system {
+            // It records the consent when it starts.
+            return files::run(&systemd::restart_system_service()).map(|()| false);
+        }
+        let mut raw = RawConfig::read(&plan.service.settings).map_err(Failure::bad_input)?;
+        ProjectSet::merge(&mut raw, data, self.join.clone())?.store(data, true)?;
+        if !running::reload(data).await? {
+            return Ok(false);
+        }
+        for invite in &self.join {
+            running::report_added(data, &project(invite), context).await?;
+        }
+        Ok(true)
+    }
+
+    /// The text and the content of the installed service's settings, if they have other projects.
+    fn installed_settings(
+        &self,
+        service: &Service,
+    ) -> Result<Option<(String, RawConfig)>, Failure> {
+        let text = std::fs::read_to_string(&service.settings).ok();
+        let Some(text) = text.filter(|it| self.config.is_none() && is_generated(it)) else {
+            return Ok(None);
+        };
+        let mut raw = RawConfig::read(&service.settings).map_err(Failure::bad_input)?;
+        let is_other = |it: &Invite| self.join.iter().all(|new| project(new) != project(it));
+        let data = self.data.as_ref().map(std::path::absolute).transpose()?;
+        if !raw.invites().iter().any(is_other) || data.is_some() && data != raw.data_dir {
+            return Ok(None);
+        }
+        raw.project.extend(raw.invite.take().map(RawProject::new));
+        Ok(Some((text, raw)))
+    }
+
     fn plan(&self, context: &Context) -> Result<Plan, Failure> {
         let service = service(self.scope.system)?;
-        let mut raw = settings::read_config(self.config.as_deref())?;
+        let (installed, raw) = self.installed_settings(&service)?.unzip();
+        let mut raw = raw.map_or_else(|| settings::read_config(self.config.as_deref()), Ok)?;
         raw.nickname = self.nickname.clone().or(raw.nickname);
         raw.join(self.join.clone());
         raw.allow_native(&self.native).map_err(Failure::bad_input)?;
@@ -86,7 +137,11 @@ impl Install {
         let settings = match &self.config {
             Some(path) => std::path::absolute(path)?,
             None => {
-                let text = settings(&raw);
+                let nickname = self.nickname.as_deref();
+                let add = |text: String, it| with_project(&text, &service.settings, it, nickname);
+                let text = installed.clone().map(|text| self.join.iter().try_fold(text, add));
+                let text =
+                    text.unwrap_or_else(|| Ok(settings(&raw))).map_err(Failure::bad_input)?;
                 files.push(PlannedFile { path: service.settings.clone(), text, mode: 0o600 });
                 service.settings.clone()
             }
@@ -104,7 +159,7 @@ impl Install {
                 obsolete = Some(path);
             }
         }
-        Ok(Plan { service, config, program, files, obsolete })
+        Ok(Plan { service, config, program, files, obsolete, is_addition: installed.is_some() })
     }
 
     /// Checks the preconditions before anything is changed.
@@ -163,8 +218,6 @@ fn abbreviate_home(path: &Path, home: Option<&Path>) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use manyhands_proto::invite::Invite;
-
     use super::*;
 
     #[test]

@@ -42,6 +42,11 @@ pub(super) fn system_service() -> Service {
     }
 }
 
+/// Restarts the system service, if it is running.
+pub(super) fn restart_system_service() -> Vec<String> {
+    command(&["systemctl", "try-restart", NAME])
+}
+
 pub(super) fn user_service(config_home: &Path) -> Result<Service, Failure> {
     let config_home: PathBuf = std::path::absolute(config_home)?;
     Ok(Service {

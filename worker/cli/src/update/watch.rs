@@ -2,11 +2,13 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use manyhands_console::failure::Failure;
 use manyhands_console::terminal::Terminal;
 use manyhands_core::base::time::Span;
+use manyhands_net::internal::TrafficMeter;
 use manyhands_net::link::Proxy;
 use manyhands_release::Version;
 use manyhands_worker::config::RawUpdate;
@@ -16,6 +18,7 @@ use super::Releases;
 use super::program::Installed;
 
 const DEFAULT_INTERVAL: Span = Span::hours(24);
+const TRAFFIC_POLL: Duration = Duration::from_secs(1);
 
 /// File in the data folder with the latest version that is available but not installed.
 const AVAILABLE_FILE: &str = "newer-version";
@@ -30,6 +33,7 @@ pub(crate) struct UpdateChecker {
     /// The executable to replace, if automatic updates are enabled.
     installed: Option<Installed>,
     data: PathBuf,
+    traffic: Arc<TrafficMeter>,
 }
 
 impl UpdateChecker {
@@ -38,6 +42,7 @@ impl UpdateChecker {
         raw: &RawUpdate,
         proxy: Option<&Proxy>,
         data: &Path,
+        traffic: &Arc<TrafficMeter>,
     ) -> Result<Option<Self>, Failure> {
         // The program's origin alone does not make a worker contact it.
         if raw.from.is_none() && raw.key.is_none() && raw.automatic != Some(true) {
@@ -52,12 +57,16 @@ impl UpdateChecker {
             installed => installed.transpose()?,
         };
         let interval = raw.every.unwrap_or(DEFAULT_INTERVAL);
-        Ok(Some(Self { releases, interval, installed, data: data.to_owned() }))
+        let (releases, traffic) = (releases.metered(traffic), Arc::clone(traffic));
+        Ok(Some(Self { releases, interval, installed, data: data.to_owned(), traffic }))
     }
 
     /// Checks periodically, and returns once a new version has been installed.
     pub(crate) async fn wait_for_update(&self, terminal: Terminal) -> (Installed, Version) {
         loop {
+            while self.traffic.reserve(0).is_err() {
+                tokio::time::sleep(TRAFFIC_POLL).await;
+            }
             match self.check().await {
                 Ok(Some(newer)) => match &self.installed {
                     Some(installed) => return (installed.clone(), newer),

@@ -17,8 +17,9 @@ use super::instance;
 use super::service::registration::{self, Registration};
 use crate::consent;
 use crate::context::Context;
-use crate::control_command::service_data;
 use crate::install::{Install, Uninstall};
+use crate::project_set::ProjectSet;
+use crate::selector::service_data;
 use crate::settings::{Location, slot_program};
 use crate::update::program::is_in_program_files;
 
@@ -74,7 +75,13 @@ impl Install {
             true => self.register_service(&location, &mut steps)?,
             false => self.register_tray(&location, &profile, &mut steps)?,
         }
-        steps.run(self.print, context)
+        steps.run(self.print, context)?;
+        if self.print || self.scope.system {
+            return Ok(());
+        }
+        // The tray's worker may be running.
+        let set = ProjectSet::merge(&mut location.read()?, &location.data, self.join.clone())?;
+        set.store(&location.data, true)
     }
 
     fn location(&self, context: &Context) -> Result<Location, Failure> {

@@ -1,7 +1,7 @@
 //! `manyhands worker tray`: the volunteer's icon in the notification area, and its worker.
 //!
-//! The tray polls the settings and the consent records, and restarts the worker when the set of
-//! projects changes. So a second process, started by a link, only needs to write those files.
+//! The tray starts the worker once there is a project, and the worker follows the project list. So
+//! a second process, started by a link, only needs to change that list.
 
 mod icon;
 mod menu;
@@ -16,7 +16,6 @@ use manyhands_console::signals::Signals;
 use manyhands_os::windows::desktop;
 use manyhands_proto::invite::Invite;
 use manyhands_worker::ConsentPage;
-use manyhands_worker::config::RawConfig;
 use manyhands_worker::consent::{ConsentState, project};
 use manyhands_worker::control::snapshot::OwnerCommand;
 use manyhands_worker::control::{self, Request, Snapshot};
@@ -28,8 +27,9 @@ use super::instance::{self, Instance};
 use super::supervisor::Supervisor;
 use crate::add::ConsentFlow;
 use crate::context::Context;
+use crate::project_set::ProjectSet;
 use crate::settings::Location;
-use crate::{consent, failure};
+use crate::{consent, failure, running};
 
 const REFRESH: Duration = Duration::from_secs(1);
 
@@ -92,20 +92,22 @@ impl Tray {
 /// The configured projects, grouped by consent state.
 #[derive(Default)]
 struct Projects {
-    /// The invite and name of each project with consent.
-    joined: Vec<(Invite, String)>,
+    /// The key and name of each project with consent.
+    joined: Vec<(String, String)>,
     needs_consent: Option<Invite>,
     has_grace: bool,
 }
 
 impl Projects {
     fn read(location: &Location) -> Result<Self, Failure> {
-        let raw = location.read()?;
-        let consents = consent::read(&location.data)?;
+        let mut raw = location.read()?;
+        let mut list = ProjectSet::merge(&mut raw, &location.data, Vec::new())?.list;
+        list.include(&raw.project);
         let mut projects = Self { has_grace: raw.drain_grace.is_some(), ..Self::default() };
         for invite in raw.invites() {
-            match consent::state(&consents, &invite) {
-                ConsentState::Given => projects.joined.push((invite.clone(), name(&raw, &invite))),
+            let Some(listed) = list.get(&project(&invite)) else { continue };
+            match list.consent(listed) {
+                ConsentState::Given => projects.joined.push((listed.key(), listed.title())),
                 ConsentState::Unknown => projects.needs_consent = Some(invite),
                 ConsentState::Withdrawn(_) => {}
             }
@@ -114,17 +116,11 @@ impl Projects {
     }
 }
 
-fn name(raw: &RawConfig, invite: &Invite) -> String {
-    let project = raw.project.iter().find(|project| project.invite == *invite);
-    project.and_then(|it| it.name.clone()).unwrap_or_else(|| invite.endpoint().to_string())
-}
-
 /// The tray that holds the lock.
 struct RunningTray {
     location: Location,
     menu: Menu,
-    /// The projects that the worker was started with.
-    joined: Vec<(Invite, String)>,
+    joined: Vec<(String, String)>,
     worker: Option<Supervisor>,
     /// The open consent page, if any.
     pages: JoinSet<Result<(), Failure>>,
@@ -138,7 +134,14 @@ impl RunningTray {
             self.menu.show(view);
             let result = tokio::select! {
                 () = signals.next() => break,
-                () = finished(self.worker.as_mut()) => break,
+                () = finished(self.worker.as_mut()) => {
+                    // The icon stays if the worker has exited because its last project was left.
+                    if Projects::read(&self.location).is_ok_and(|it| !it.joined.is_empty()) {
+                        break;
+                    }
+                    self.worker = None;
+                    Ok(())
+                }
                 () = tokio::time::sleep(REFRESH) => Ok(()),
                 Some(result) = self.pages.join_next() => result.unwrap_or(Ok(())),
                 action = self.menu.next() => match action {
@@ -171,9 +174,10 @@ impl RunningTray {
                 self.pages.spawn(show_consent_page(self.location.clone(), None));
             }
             Action::Leave(key) => {
-                self.stop_worker().await;
                 let mut consents = consent::read(&self.location.data)?;
-                consents.withdraw(|it| it == key, consent::withdrawal).map_err(failure::consent)?;
+                let left = consents.withdraw_unlocked(|it| it == key, consent::withdrawal);
+                left.map_err(failure::consent)?;
+                running::reload(&self.location.data).await?;
             }
             Action::Quit => {}
         }
@@ -181,24 +185,27 @@ impl RunningTray {
     }
 
     async fn stop_worker(&mut self) {
-        self.joined.clear();
         if let Some(worker) = self.worker.take() {
             worker.stop().await;
         }
     }
 
-    /// Starts or restarts the worker if the projects have changed, and describes it.
+    /// Starts the worker if it has a project, and describes it.
     async fn refresh(&mut self) -> View {
         let mut error = None;
         match Projects::read(&self.location) {
-            Ok(Projects { joined, has_grace, .. }) if joined != self.joined => {
-                self.stop_worker().await;
-                let options = if has_grace { &[][..] } else { &GRACE };
-                self.worker =
-                    (!joined.is_empty()).then(|| Supervisor::start(&self.location, options));
+            Ok(Projects { joined, has_grace, .. }) => {
+                // A worker that has failed may work with other projects.
+                let has_failed = self.worker.as_ref().is_some_and(|it| it.last_error().is_some());
+                if has_failed && joined != self.joined {
+                    self.stop_worker().await;
+                }
+                if self.worker.is_none() && !joined.is_empty() {
+                    let options = if has_grace { &[][..] } else { &GRACE };
+                    self.worker = Some(Supervisor::start(&self.location, options));
+                }
                 self.joined = joined;
             }
-            Ok(_) => {}
             Err(failure) => error = Some(failure.message().to_owned()),
         }
         let response = control::call(&self.location.data, Request::Snapshot).await.ok();
@@ -210,8 +217,7 @@ impl RunningTray {
             (None, None) if self.worker.is_some() => View::with_status("Starting"),
             (None, None) => View::with_status("No project joined"),
         };
-        let projects = self.joined.iter().map(|(invite, name)| (project(invite), name.clone()));
-        View { projects: projects.collect(), ..view }
+        View { projects: self.joined.clone(), ..view }
     }
 }
 
@@ -221,10 +227,9 @@ fn describe(snapshot: &Snapshot) -> View {
     let running = snapshot.projects.iter().map(|project| project.slots).sum::<usize>();
     let disconnected = snapshot.projects.iter().filter(|it| !it.coordinator.is_connected);
     let problems = disconnected.filter_map(|it| {
-        let refusal = &it.coordinator.refused;
-        let outage = &it.coordinator.away;
-        let reason = refusal.as_ref().or(outage.as_ref())?;
-        Some(menu::line(&format!("{}: {reason}", it.name)))
+        let link = || it.coordinator.refused.clone().or_else(|| it.coordinator.away.clone());
+        let reason = it.state.explain(it.farewell.as_deref()).or_else(link)?;
+        Some(menu::line(&format!("{}: {reason}", it.title)))
     });
     let science = snapshot.science().next().map(|it| menu::line(&it.to_string()));
     View {

@@ -13,6 +13,7 @@ use manyhands_core::base::limits::MODULE_BYTES_MAX;
 use manyhands_core::job::manifest::AppVersion;
 use manyhands_core::job::requirement::Kind;
 use manyhands_prepare::{Kind as ModuleKind, Report};
+use manyhands_sandbox::internal::caches::entry_name;
 use manyhands_sandbox::sealed;
 
 use super::error::JobError;
@@ -39,6 +40,10 @@ pub(super) struct Prepared {
 pub(in crate::agent) struct PreparedModules(BTreeMap<Digest, Prepared>);
 
 impl PreparedModules {
+    pub(super) fn contains(&self, original: &Digest) -> bool {
+        self.0.contains_key(original)
+    }
+
     pub(super) fn insert(&mut self, original: Digest, prepared: Prepared) {
         if self.0.len() >= MODULES_MAX {
             self.0.clear();
@@ -86,7 +91,9 @@ pub(super) async fn prepare(
     let prepared = Prepared { digest: Digest(output.digest), kind, profile_min, warms };
     prepared.check(app)?;
     let bytes = Bytes::from(output.bytes);
-    if let Some(path) = entry {
+    if let Some(path) = entry
+        && let Ok(_space) = blobs.cache.disk().reserve(bytes.len() as u64)
+    {
         let content = bytes.clone();
         if let Err(error) = blocking(move || write_entry(&path, &prepared, &content)).await {
             tracing::debug!(%error, "cannot save a job's program in the disk cache");
@@ -114,7 +121,7 @@ impl Prepared {
 fn entry_path(folder: &Path, original: Digest) -> io::Result<PathBuf> {
     let mut hasher = blake3::Hasher::new_derive_key("manyhands prepared module v1");
     hasher.update(original.as_bytes()).update_reader(File::open(env::current_exe()?)?)?;
-    Ok(folder.join(format!("{}.prepared", hasher.finalize().to_hex())))
+    Ok(folder.join(format!("{}.prepared", entry_name(original.as_bytes(), &hasher))))
 }
 
 /// Size of an entry's header: two flags (step program, warms up), the profile and the digest. The

@@ -48,6 +48,12 @@ impl Program {
         modules.insert(self.original, self.prepared);
     }
 
+    /// The digests with which the names of its files in `modules/` start.
+    pub(in crate::agent) fn file_ids(&self) -> Vec<Digest> {
+        let image = self.image.as_ref().and_then(|it| it.file_stem()?.to_str()?.parse().ok());
+        [self.original, self.prepared.digest].into_iter().chain(image).collect()
+    }
+
     /// Loads a job's program. `common` holds the blobs that every unit reads.
     pub(super) async fn load(
         blobs: &BlobSource,

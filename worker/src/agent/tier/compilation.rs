@@ -9,9 +9,9 @@ use manyhands_core::internal::tier::Order;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
+use crate::agent::slot_commands::SlotCommands;
 use crate::agent::throttle::{DutyCycle, Throttle};
 use crate::clock;
-use crate::slots::SlotCommand;
 use crate::slots::optimiser::{OptimiseSpec, Optimiser, OptimiserError};
 
 /// At the lowest priority, a busy machine may leave the compiler no time for a while.
@@ -32,7 +32,7 @@ pub(super) struct Compiled {
 
 #[derive(Debug)]
 pub(super) struct Compilation {
-    command: SlotCommand,
+    commands: SlotCommands,
     memory_bytes_max: u64,
     /// The module in progress, and the compiler's memory limit.
     current: Option<([u8; 32], u64)>,
@@ -41,9 +41,9 @@ pub(super) struct Compilation {
 }
 
 impl Compilation {
-    pub(super) fn new(command: SlotCommand, memory_bytes_max: u64) -> Self {
+    pub(super) fn new(commands: SlotCommands, memory_bytes_max: u64) -> Self {
         let duty_cycle = watch::Sender::new(DutyCycle::STOPPED);
-        Self { command, memory_bytes_max, current: None, task: JoinSet::new(), duty_cycle }
+        Self { commands, memory_bytes_max, current: None, task: JoinSet::new(), duty_cycle }
     }
 
     pub(super) fn module(&self) -> Option<[u8; 32]> {
@@ -77,11 +77,11 @@ impl Compilation {
         };
         self.current = Some((module_digest, memory_bytes));
         self.throttle(DutyCycle::STOPPED);
-        let (command, throttle) =
-            (self.command.clone(), Throttle::new(self.duty_cycle.subscribe(), 0));
+        let (commands, throttle) =
+            (self.commands.clone(), Throttle::new(self.duty_cycle.subscribe(), 0));
         self.task.spawn(async move {
             let (functions, mut cpu) = (spec.functions.clone(), Duration::ZERO);
-            let result = compile(&command, spec, throttle, &mut cpu).await;
+            let result = compile(&commands, spec, throttle, &mut cpu).await;
             let cpu = Span(u64::try_from(cpu.as_millis()).unwrap_or(u64::MAX));
             Compiled { module: module_digest, functions, cpu, result }
         });
@@ -99,12 +99,12 @@ impl Compilation {
 }
 
 async fn compile(
-    command: &SlotCommand,
+    commands: &SlotCommands,
     spec: OptimiseSpec,
     mut throttle: Throttle,
     cpu: &mut Duration,
 ) -> Result<(), OptimiserError> {
-    let mut optimiser = Optimiser::start(command, spec).await?;
+    let mut optimiser = Optimiser::start(&commands.current(), spec).await?;
     let result = loop {
         tokio::select! {
             result = optimiser.wait() => break result,
@@ -113,5 +113,5 @@ async fn compile(
     };
     *cpu = optimiser.cpu_time();
     result?;
-    optimiser.finish().await
+    optimiser.finish_within(Some(&commands.disk)).await
 }

@@ -30,7 +30,7 @@ fn swarm(number: u8) -> (Swarm, Arc<Mutex<Table>>) {
 }
 
 fn cache(folder: &tempfile::TempDir, swarm: Swarm) -> Cache {
-    Cache::open(folder.path(), 10 * BYTES, Some(swarm)).unwrap()
+    Cache::open(folder.path(), 10 * BYTES, Some(swarm), crate::cache::Quotas::unlimited()).unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread")]

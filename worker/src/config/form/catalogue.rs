@@ -52,7 +52,7 @@ const MODES: &[(&str, &str)] = &[
 
 const HALF_OF_RAM: &str = "half of the RAM";
 
-pub(super) const SETTINGS: [Setting; 17] = [
+pub(super) const SETTINGS: [Setting; 19] = [
     new("limits.in_use.cores", NumberOrText, "0", "Cores while the machine is in use (2, 25 %, …)"),
     new("limits.in_use.cpu", Number, "100", "Time spent computing while the machine is in use (%)"),
     new("limits.in_use.memory", Text, HALF_OF_RAM, "Memory limit while the machine is in use"),
@@ -62,6 +62,7 @@ pub(super) const SETTINGS: [Setting; 17] = [
     new("limits.idle_after", Text, "3 min", "Idle means no keyboard or mouse use for this long"),
     new("limits.yields", Flag, "true", "Leave cores to other programs that need them"),
     new("limits.network_per_day", Text, "unlimited", "Daily limit on network traffic"),
+    new("limits.network_per_month", Text, "unlimited", "Monthly limit on network traffic"),
     new("limits.disk_per_day", Text, "unlimited", "Daily limit on disk writes"),
     new("limits.memory_after", Text, "10 min", "Free the jobs' memory after a pause this long"),
     new("limits.keep_awake", Flag, "false", "Prevent sleep while computing (not on Linux)"),
@@ -80,6 +81,7 @@ pub(super) const SETTINGS: [Setting; 17] = [
         "Programs to run at once (a number, or auto for one per core; --slots overrides this)",
     )
     .on_restart(),
+    new("disk_max", Text, "7 GiB", "Disk space for all projects together").on_restart(),
     new(
         "optimising_tier",
         Flag,

@@ -14,6 +14,18 @@ pub struct ProjectSummary {
     /// The name to display: the configured one, or else the project's own, or else the address.
     #[serde(default)]
     pub title: String,
+    /// Its coordinator's key, which identifies it in commands.
+    #[serde(default)]
+    pub key: String,
+    /// Its number in the page's routes and in `site` requests, while the worker runs.
+    #[serde(default)]
+    pub number: usize,
+    /// Whether the machine works for it.
+    #[serde(default)]
+    pub state: ProjectState,
+    /// The operator's message, if it has ended.
+    #[serde(default)]
+    pub farewell: Option<String>,
     /// The public descriptions of the jobs that it runs here, or else of some others.
     #[serde(default)]
     pub science: Vec<Showcase>,
@@ -32,6 +44,35 @@ pub struct ProjectSummary {
     pub computed_ms: u64,
     /// The credit earned in this project.
     pub credit: Credit,
+}
+
+/// Whether a machine works for a project.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ProjectState {
+    /// It does, whenever the limits allow.
+    #[default]
+    Active,
+    /// The owner has paused this project.
+    Paused,
+    /// Its operator has announced its end.
+    Ended,
+    /// The owner has left it. The worker returns its work, and then no longer lists it.
+    Leaving,
+}
+
+impl ProjectState {
+    /// Why the machine does not work for a project with this `farewell`, if it does not.
+    #[must_use]
+    pub fn explain(self, farewell: Option<&str>) -> Option<String> {
+        Some(match (self, farewell.unwrap_or_default()) {
+            (Self::Active, _) => return None,
+            (Self::Paused, _) => "you paused this project".to_owned(),
+            (Self::Leaving, _) => "you left this project".to_owned(),
+            (Self::Ended, "") => "the project has ended".to_owned(),
+            (Self::Ended, message) => format!("the project has ended: {message}"),
+        })
+    }
 }
 
 /// What a scientist has made public about a job.

@@ -2,9 +2,12 @@
 
 use std::fmt;
 
+use manyhands_core::base::size::Size;
 use manyhands_core::base::time::Span;
 
-use super::{Backlog, Coordinator, ProjectSummary, Showcase, Slot, SlotState, Snapshot, Work};
+use super::{
+    Backlog, Coordinator, Network, ProjectSummary, Showcase, Slot, SlotState, Snapshot, Work,
+};
 
 impl Snapshot {
     /// The state in one line. Workers of earlier releases have only the governor's sentence.
@@ -47,8 +50,9 @@ impl fmt::Display for Snapshot {
             writeln!(f, "remote control: allowed")?;
         }
         match self.projects.as_slice() {
-            [_, _, ..] => self.projects.iter().try_for_each(|project| write!(f, "{project}"))?,
-            _ => write!(f, "{}", self.coordinator)?,
+            [] => write!(f, "{}", self.coordinator)?,
+            [only] => only.write_connection(f)?,
+            several => several.iter().try_for_each(|project| write!(f, "{project}"))?,
         }
         if let Some(error) = self.error_line() {
             writeln!(f, "{error}")?;
@@ -78,6 +82,14 @@ impl fmt::Display for Snapshot {
         }
         if let Some(today) = self.days.last() {
             writeln!(f, "today {}", today.sentence)?;
+        }
+        let Network { today_bytes, day_max_bytes, month_bytes, month_max_bytes } = self.network;
+        for (period, bytes, limit) in
+            [("today", today_bytes, day_max_bytes), ("this month", month_bytes, month_max_bytes)]
+        {
+            if let Some(limit) = limit {
+                writeln!(f, "network traffic {period}: {} of {}", Size(bytes), Size(limit))?;
+            }
         }
         if let Some(sharing) = &self.sharing {
             write!(f, "{sharing}")?;
@@ -111,7 +123,17 @@ impl fmt::Display for ProjectSummary {
         // Round down to whole seconds.
         let computed = Span(computed_ms / 1_000 * 1_000);
         write!(f, "{name} (share {share}): CPU time {computed}, ")?;
-        write!(f, "slots in use {slots}, unfinished units {units}; {}", self.coordinator)
+        write!(f, "slots in use {slots}, unfinished units {units}; ")?;
+        self.write_connection(f)
+    }
+}
+
+impl ProjectSummary {
+    fn write_connection(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.state.explain(self.farewell.as_deref()) {
+            Some(reason) => writeln!(f, "{reason}"),
+            None => write!(f, "{}", self.coordinator),
+        }
     }
 }
 

@@ -8,14 +8,14 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use manyhands_sandbox::internal::caches::sealed_content;
+use manyhands_sandbox::internal::caches::{entry_name, sealed_content};
 use manyhands_sandbox::{eviction, sealed};
 
 /// The file's path in the cache `folder`. Each release has its own.
 pub(crate) fn path(folder: &Path, module: &[u8; 32]) -> PathBuf {
     let mut hasher = blake3::Hasher::new_derive_key("manyhands optimised code v1");
     hasher.update(module).update(env!("CARGO_PKG_VERSION").as_bytes());
-    folder.join(hasher.finalize().to_hex().as_str())
+    folder.join(entry_name(module, &hasher))
 }
 
 pub(crate) fn write(path: &Path, functions: &BTreeSet<u32>, object: &[u8]) -> io::Result<()> {

@@ -16,7 +16,7 @@ use tonic::Status;
 
 use super::account;
 use crate::community::accounts::{self, Computer};
-use crate::widgets::{credits, date_time, field, number};
+use crate::widgets::{computing_time, date_time, day, field, number};
 use crate::{Context, PageResult, codes, layout};
 
 /// The engine's explanation reads the open jobs, so only this many idle computers get one.
@@ -29,6 +29,7 @@ struct Row<'a> {
     /// `None` unless the computer is online and allows remote control.
     status: Option<RemoteStatus>,
     explanation: String,
+    name: String,
 }
 
 pub(super) async fn list(cx: &Context, owner: &Volunteer) -> Result<Markup, Status> {
@@ -53,25 +54,51 @@ pub(super) async fn list(cx: &Context, owner: &Volunteer) -> Result<Markup, Stat
                 (explanation, explained) = (cause.unwrap_or(&text).to_owned(), explained + 1);
             }
         }
-        rows.push(Row { owner, host, computer, status, explanation });
+        let name = name(cx, &host, &computer, &rows);
+        rows.push(Row { owner, host, computer, status, explanation, name });
     }
     Ok(html! { @for row in &rows { (row.render(cx)) } })
 }
 
+/// The name that its owner chose. Otherwise a description, numbered if an `earlier` one is the same.
+fn name(cx: &Context, host: &Host, computer: &Computer, earlier: &[Row<'_>]) -> String {
+    let key =
+        PublicKey::from_bytes(host.key.as_bytes()).map(|key| format!("-{:.8}", key.to_string()));
+    if !computer.name.is_empty() {
+        return computer.name.clone();
+    }
+    let is_generated = key.is_ok_and(|suffix| host.nickname.ends_with(&suffix));
+    if !is_generated && !host.capabilities.is_browser() {
+        return host.nickname.clone();
+    }
+    let kind = match host.capabilities.os.as_str() {
+        _ if host.capabilities.is_browser() => cx.t("Browser tab"),
+        "linux" => cx.t("Linux computer"),
+        "macos" => "Mac",
+        "windows" => cx.t("Windows PC"),
+        _ => cx.t("Computer"),
+    };
+    match earlier.iter().filter(|row| row.name.starts_with(kind)).count() {
+        0 => kind.to_owned(),
+        count => format!("{kind} {}", count + 1),
+    }
+}
+
 impl Row<'_> {
     fn render(&self, cx: &Context) -> Markup {
-        let Self { host, computer, .. } = self;
-        let name = if computer.name.is_empty() { &host.nickname } else { &computer.name };
+        let Self { host, name, .. } = self;
         let detail = self.status.as_ref().map_or(&self.explanation, |status| &status.detail);
         let (path, is_online) =
             (format!("/me/computers/{}", host.id), cx.site.grid.is_connected(host.id));
         let may_control = cx.may_use(rules::MANAGE_ACCOUNT, object(host, self.owner));
         html! { li {
             div.head { h3 { bdi { (name) } } (self.state(cx)) }
+            @if is_current(cx, host) { p.faint { (cx.t("You signed in from this computer.")) } }
             @if !detail.is_empty() { p lang="en" { bdi { (detail) } } }
             p.faint {
-                (cx.t("Credits")) ": " (credits(cx, host.credit)) " · "
-                (cx.t("Cores")) ": " (host.capabilities.slots)
+                (cx.t("Verified computing time")) ": " (computing_time(cx, host.credit)) " · "
+                (cx.t("Cores")) ": " (host.capabilities.slots) " · "
+                (cx.t("Added")) ": " time { (day(host.enrolled_at)) }
                 @if !is_online { " · " (cx.t("Last seen")) ": " time { (date_time(host.seen_at)) } }
             }
             (self.pending(cx, &path))

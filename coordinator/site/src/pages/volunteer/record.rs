@@ -1,11 +1,9 @@
-//! A volunteer's statistics, badges, recent jobs and papers.
+//! A volunteer's statistics, badges and papers.
 
 use manyhands_core::base::id::VolunteerId;
 use manyhands_core::base::time::Timestamp;
 use manyhands_core::credit::MicroCredits;
 use manyhands_core::credit::badge::{Badge, Merits};
-use manyhands_core::job::Job;
-use manyhands_core::store::Store as _;
 use maud::{Markup, html};
 use tonic::Status;
 
@@ -13,7 +11,7 @@ use crate::community::papers::Paper;
 use crate::community::totals::{Period, Totals};
 use crate::community::{Profile, papers, profiles, totals};
 use crate::pages::leaderboards::team_link;
-use crate::widgets::{credits, figures, number, paper_list, table};
+use crate::widgets::{computing_time, credits, figures, number, paper_list};
 use crate::{Context, chart, clock};
 
 pub(super) struct Record {
@@ -25,49 +23,30 @@ pub(super) struct Record {
     rank: u64,
     days: Vec<MicroCredits>,
     now: Timestamp,
-    jobs: Vec<(Job, Totals)>,
 }
 
 impl Record {
     pub(super) async fn read(cx: &Context, id: VolunteerId) -> Result<Self, Status> {
         let summary = cx.site.community.read(move |db| {
             let Totals { credit, results } = totals::get(db, id, Period::ALL)?;
-            let (papers, (jobs, recent)) = (papers::for_volunteer(db, id)?, totals::jobs(db, id)?);
+            let (papers, jobs) = (papers::for_volunteer(db, id)?, totals::job_count(db, id)?);
             let merits = Merits { credit, jobs, papers: papers.len() as u64 };
             let (profile, rank) = (profiles::get(db, id)?, totals::count_above(db, credit)? + 1);
-            let (now, jobs) = (clock::now(), Vec::new());
+            let now = clock::now();
             let days = totals::daily_credit(db, id, now)?;
-            Ok((Self { profile, papers, merits, results, rank, days, now, jobs }, recent))
+            Ok(Self { profile, papers, merits, results, rank, days, now })
         });
-        let (mut record, recent) = summary.await?;
-        let with_jobs = cx.site.read_store(move |store| {
-            for (job, totals) in recent {
-                record.jobs.extend(store.job(job)?.map(|job| (job, totals)));
-            }
-            Ok(record)
-        });
-        with_jobs.await
+        summary.await
     }
 
-    pub(super) fn render(&self, cx: &Context) -> Markup {
-        let jobs = html! {
-            @for (job, totals) in &self.jobs {
-                tr {
-                    td {
-                        @if job.deleted_at.is_some() { span.faint { (cx.t("deleted")) } }
-                        @else if !cx.may_see(job) { span.faint { (cx.t("not public")) } }
-                        @else { a href={ "/jobs/" (job.id) } { bdi { (job.name) } } }
-                    }
-                    td { (number(totals.results)) }
-                    td { (credits(cx, totals.credit)) }
-                }
-            }
-        };
-        let titles = [cx.t("Job"), cx.t("Results"), cx.t("Credits")];
+    /// `history` is the list of jobs.
+    pub(super) fn render(&self, cx: &Context, history: &Markup) -> Markup {
         let team = &self.profile.team;
         html! {
             section.stack {
-                (self.figures(cx)) (self.badges(cx))
+                (self.figures(cx))
+                p.faint { (cx.t("Computing time is what a typical core needs for the same work.")) }
+                (self.badges(cx))
                 @if let Some(next) = self.merits.next_credits() {
                     p.faint { (cx.t("Next badge")) ": " (title(cx, Badge::Credits(next))) }
                 }
@@ -75,16 +54,17 @@ impl Record {
                 (chart::daily_credit(cx, &self.days, self.now))
             }
             (paper_list(cx, &self.papers))
-            section { h2 { (cx.t("Recent jobs")) } (table(cx, cx.t("Jobs"), &titles, &jobs)) }
+            (history)
         }
     }
 
     pub(super) fn figures(&self, cx: &Context) -> Markup {
         figures(&[
-            (cx.t("Credits"), credits(cx, self.merits.credit)),
+            (cx.t("Verified computing time"), computing_time(cx, self.merits.credit)),
             (cx.t("Verified results"), number(self.results)),
             (cx.t("Jobs"), number(self.merits.jobs)),
             (cx.t("Rank"), if self.results > 0 { number(self.rank) } else { "–".to_owned() }),
+            (cx.t("Credits"), credits(cx, self.merits.credit)),
         ])
     }
 

@@ -111,6 +111,7 @@ pub(super) async fn welcome(
         coordinators: session.shared.coordinators().map(Into::into),
         takes_back: true,
         has_remote_control: session.shared.config.site.is_some(),
+        farewell: session.shared.config.ended.clone(),
     };
     session.send(Out::Welcome(welcome)).await?;
     claims::handle_initial(session, claims, &mut held).await?;

@@ -2,7 +2,7 @@
 
 use manyhands_console::terminal::plain;
 use manyhands_worker::control::Snapshot;
-use manyhands_worker::control::snapshot::{Coordinator, ProjectSummary};
+use manyhands_worker::control::snapshot::{Coordinator, ProjectState, ProjectSummary};
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Rect};
 use ratatui::text::Span;
@@ -34,16 +34,21 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, snapshot: &Snapshot, theme
 }
 
 fn row(project: &ProjectSummary, theme: Theme) -> Row<'static> {
-    let ProjectSummary { name, share, slots, units, computed_ms, coordinator, .. } = project;
+    let ProjectSummary { name, title, share, slots, units, computed_ms, coordinator, .. } = project;
     let earned = project.credit.total_micro.map_or_else(|| "–".to_owned(), credit);
     Row::new([
-        Span::styled(plain(name), Theme::strong()),
+        Span::styled(plain(if title.is_empty() { name } else { title }), Theme::strong()),
         Span::raw(share.to_string()),
         Span::raw(slots.to_string()),
         Span::raw(units.to_string()),
         Span::raw(span(*computed_ms)),
         Span::raw(earned),
-        connection(coordinator, theme),
+        match project.state {
+            ProjectState::Active => connection(coordinator, theme),
+            ProjectState::Paused => Span::styled("paused", theme.faint()),
+            ProjectState::Ended => Span::styled("ended", theme.faint()),
+            ProjectState::Leaving => Span::styled("leaving", theme.faint()),
+        },
     ])
 }
 

@@ -65,11 +65,12 @@ fn slot_lines(slot: &Slot, show_project: bool, theme: Theme) -> Vec<Line<'static
         SlotState::Stopped => ("suspended", theme.bad()),
         SlotState::Emptied => ("suspended, memory released", theme.bad()),
     };
-    let (percent, bar) = bar(*progress_ppm);
+    let is_unknown = work.estimated_ppm.is_none() && *progress_ppm == 0 && *cpu_ms > 0;
+    let (percent, bar) = if is_unknown { moving_bar(*cpu_ms) } else { bar(*progress_ppm) };
     let first = Line::from(vec![
         number,
         Span::styled(bar, theme.accent()),
-        Span::raw(format!(" {percent:>3} % ")),
+        Span::raw(format!(" {percent:>5} ")),
         Span::styled(state, style),
         Span::raw(", "),
         Span::styled(plain(job), Theme::strong()),
@@ -80,8 +81,15 @@ fn slot_lines(slot: &Slot, show_project: bool, theme: Theme) -> Vec<Line<'static
     vec![first, second]
 }
 
-fn bar(progress_ppm: u32) -> (u32, String) {
+fn bar(progress_ppm: u32) -> (String, String) {
     let ppm = progress_ppm.min(1_000_000);
     let full = usize::try_from(ppm).unwrap_or(0) * BAR / 1_000_000;
-    (ppm / 10_000, format!("{}{}", "█".repeat(full), "░".repeat(BAR - full)))
+    (format!("{} %", ppm / 10_000), format!("{}{}", "█".repeat(full), "░".repeat(BAR - full)))
+}
+
+/// A block that moves with the CPU time, for a unit of unknown length.
+fn moving_bar(cpu_ms: u64) -> (String, String) {
+    let start = usize::try_from(cpu_ms / 1_000).unwrap_or(0) % BAR;
+    let cell = |at: usize| if (at + BAR - start) % BAR < 3 { '█' } else { '░' };
+    (String::new(), (0..BAR).map(cell).collect())
 }

@@ -61,6 +61,7 @@ fn busy() -> Snapshot {
     Snapshot {
         headline: Headline::default(),
         effort: String::new(),
+        ignores_user: false,
         allows_remote: false,
         sites: Vec::new(),
         last_error: None,
@@ -103,7 +104,11 @@ fn busy() -> Snapshot {
             sensor("on battery", Some("no")),
         ],
         blind: Vec::new(),
-        network: Network { today_bytes: 12 << 20, day_max_bytes: Some(2 << 30) },
+        network: Network {
+            today_bytes: 12 << 20,
+            day_max_bytes: Some(2 << 30),
+            ..Network::default()
+        },
         sharing: Some(Sharing {
             mode: Mode::Lan,
             linked: 3,
@@ -191,6 +196,7 @@ fn with_two_projects() -> Snapshot {
         units: 3,
         computed_ms: 93_000,
         credit: snapshot.credit,
+        ..ProjectSummary::default()
     };
     snapshot.projects =
         vec![project("primes", 3, snapshot.coordinator.clone()), project("stars", 1, offline)];

@@ -6,7 +6,7 @@ use std::sync::{Arc, Condvar, Mutex};
 use std::thread;
 
 /// A relay to a port on the loopback interface. Its threads end with the test's process.
-pub(super) struct Line {
+pub(crate) struct Line {
     address: String,
     target: String,
     meter: Arc<Meter>,
@@ -20,7 +20,7 @@ struct Meter {
 }
 
 impl Line {
-    pub(super) fn to(port: &str, drop_bytes: u64) -> Self {
+    pub(crate) fn to(port: &str, drop_bytes: u64) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let (traffic, limit_changed) = (Mutex::new((0, u64::MAX)), Condvar::new());
         let line = Self {
@@ -43,20 +43,20 @@ impl Line {
     }
 
     /// Replaces the coordinator's address in an invite.
-    pub(super) fn redirect(&self, invite: &str) -> String {
+    pub(crate) fn redirect(&self, invite: &str) -> String {
         invite.replace(&self.target, &self.address)
     }
 
-    pub(super) fn sent(&self) -> u64 {
+    pub(crate) fn sent(&self) -> u64 {
         self.meter.traffic.lock().unwrap().0
     }
 
-    pub(super) fn stall_at(&self, bytes: u64) {
+    pub(crate) fn stall_at(&self, bytes: u64) {
         self.meter.traffic.lock().unwrap().1 = bytes;
         self.meter.limit_changed.notify_all();
     }
 
-    pub(super) fn is_stalled(&self) -> bool {
+    pub(crate) fn is_stalled(&self) -> bool {
         let (sent, limit) = *self.meter.traffic.lock().unwrap();
         sent >= limit
     }
