@@ -48,7 +48,9 @@ pub use crate::trust::job_stats::Test as CheckKind;
 pub use crate::unit::dispute::UnderWay as ActiveDispute;
 pub use crate::unit::logs::{LOG_TAIL_BYTES, Logs};
 pub use crate::worker::cores::CoreTable;
+pub use crate::worker::cpu_limit::CpuLimit;
 pub use crate::worker::governor::sensor_text::{SensorTextError, parse_sensor_text};
+pub use crate::worker::memory_limit::{Eviction, MemoryLimit, MemoryPeaks, SlotUse};
 
 // Variants with fields. An alias works in patterns too.
 

@@ -18,6 +18,7 @@ mod job;
 mod machine;
 mod member;
 mod membership;
+mod memory;
 mod outputs;
 mod pilot;
 mod pool;

@@ -8,7 +8,7 @@ use manyhands_proto::identity::PublicKey;
 use manyhands_proto::invite::Invite;
 use manyhands_sandbox::GuestEnvironment;
 
-use crate::config::{RawConfig, RawProject};
+use crate::config::{Config, RawConfig, RawProject};
 use crate::consent::{ConsentError, ConsentMethod, Consents, NATIVE_FILE};
 use crate::control::snapshot::{Coordinator, Exchanged, GovernorSummary, OwnerCommand};
 use crate::control::{CoordinatorStatus, GovernorStatus, Status};
@@ -46,6 +46,14 @@ pub fn with_project(
     nickname: Option<&str>,
 ) -> Result<String, String> {
     crate::config::form::add_project(text, path, invite, nickname)
+}
+
+impl Config {
+    /// The number of cores that the owner's limits refer to.
+    #[must_use]
+    pub fn machine_cores(&self) -> u32 {
+        self.machine().cores
+    }
 }
 
 impl Folder {

@@ -15,6 +15,7 @@ mod presence;
 mod readings;
 #[cfg(windows)]
 pub(crate) mod sessions;
+pub(crate) mod usage;
 
 use std::num::NonZeroU32;
 use std::sync::atomic::Ordering;

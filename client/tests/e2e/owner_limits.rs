@@ -1,4 +1,4 @@
-//! The owner's limits on traffic and disk space hold, as seen from outside the worker.
+//! The owner's limits on traffic, disk space and memory hold, as seen from outside the worker.
 
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
@@ -94,4 +94,28 @@ fn data_folder_stays_within_the_disk_limit() {
         let why = grid.ok(&["why", &too_large]);
         is_within(grid) && why.contains("declined: ") && why.contains("`disk_max`")
     });
+}
+
+#[test]
+fn unit_whose_files_exceed_the_memory_limit_is_declined() {
+    let mut grid = Grid::start();
+    let line = add_metered_worker(&mut grid, "idle.memory = '100 MiB'");
+    let is_declined = |grid: &Grid, job: JobNumber| {
+        grid.ok(&["why", &job.0.to_string()]).contains("this host's `memory` limit is 100 MiB")
+    };
+    let large_input = submit_inputs(&grid, "input", (1, 101));
+    grid.wait_until(|grid| is_declined(grid, large_input));
+    assert!(line.sent() < MIB / 4, "{} bytes were moved", line.sent());
+
+    // The program declares 2 MiB, and then never ends.
+    let module = include_str!("../../../testing/support/src/large.wat")
+        .replace("MIB))))", "MIB)))(loop (br 0)))");
+    fs::write(grid.path("hoard.wasm"), wat::parse_str(module.replace("MIB", "120")).unwrap())
+        .unwrap();
+    let large_output = grid.submit_text(
+        "name = 'output'\nmodule = 'hoard.wasm'\nmemory = '2 MiB'\nlimits.output = '200 MiB'",
+    );
+    grid.wait_until(|grid| is_declined(grid, large_output));
+    grid.finish(submit_inputs(&grid, "small", (2, 1)));
+    assert_eq!(grid.host("ada")["errors"], 0, "declining is no fault");
 }

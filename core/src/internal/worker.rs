@@ -7,6 +7,7 @@ use crate::host::availability::AvailabilityForecast;
 use crate::schedule::share::Shares;
 use crate::swarm::Fault;
 use crate::worker::governor::Governor;
+use crate::worker::governor::limits::Machine;
 use crate::worker::governor::tally::Exchanged;
 use crate::worker::protocol::{
     Conditions, JobDescription, Lease, Protocol, Resources, Run, Want, Welcome,
@@ -54,6 +55,17 @@ impl Governor {
     #[must_use]
     pub fn detects_user(&self) -> bool {
         self.knows_idle_time()
+    }
+
+    /// Replaces the machine's resources, since a slot's share of memory depends on the limits.
+    pub fn set_machine(&mut self, machine: Machine) {
+        self.machine = machine;
+    }
+
+    /// Whether the limits for a machine in use apply.
+    #[must_use]
+    pub fn is_in_use(&self) -> bool {
+        self.counts_as_in_use()
     }
 
     /// This month's network bytes, and the monthly limit.

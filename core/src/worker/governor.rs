@@ -73,7 +73,7 @@ pub enum WorkerState {
 #[derive(Clone, Debug)]
 pub struct Governor {
     limits: Limits,
-    machine: Machine,
+    pub(crate) machine: Machine,
     watch: Watch,
     command: TimedCommand,
     budget: Budget,
@@ -282,6 +282,10 @@ impl Governor {
 
     pub(crate) fn knows_idle_time(&self) -> bool {
         self.last.as_ref().is_some_and(|last| last.readings.gauge(&Gauge::Idle).is_some())
+    }
+
+    pub(crate) fn counts_as_in_use(&self) -> bool {
+        self.last.as_ref().is_none_or(|last| cause::in_use(&self.limits, &last.readings).is_some())
     }
 
     /// Adds [`Fact::InUse`], derived from the idle time.

@@ -78,6 +78,24 @@ fn many_broken_hosts_fail_no_unit() {
 }
 
 #[test]
+fn declining_counts_against_neither_host_nor_unit() {
+    let mut grid = Grid::new();
+    let job = grid.job(1, quorum_of(1));
+    for _ in 0..12 {
+        let host = grid.host();
+        let replica = grid.lease(host, 1)[0];
+        grid.report(host, replica, host_error("declined: too large"));
+        assert_eq!(grid.host_row(host).counters.error, 0);
+        assert_eq!(grid.request(host, 1).idle, Some(Idle::Backoff));
+    }
+    let why = format!("{:?}", grid.query(&Query::Why(Subject::Unit(job.unit(0)))));
+    assert!(why.contains("declined: too large"), "{why}");
+    let host = grid.host();
+    vote(&mut grid, host, "42");
+    assert_eq!(grid.assimilate(), [job.unit(0)]);
+}
+
+#[test]
 fn unit_that_breaks_its_host_does_not_block_other_units() {
     let mut grid = Grid::new();
     let job = grid.job(3, quorum_of(1));

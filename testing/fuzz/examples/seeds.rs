@@ -451,6 +451,7 @@ fn texts() -> Result<(), Failure> {
 ";
     write("texts", "template", template.as_bytes())?;
     write("texts", "table", b"a,b\r\n1,\"x,y\"\n")?;
+    write("texts", "sensor", "EUR 1.234,5 /kWh\n".as_bytes())?;
     write("texts", "unit", b"3/17")?;
     write("texts", "replica", b"3/17/2")?;
     for (name, rule) in manyhands_core::worker::governor::defaults::DEFAULT_RULES {

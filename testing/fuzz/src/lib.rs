@@ -14,7 +14,7 @@ use manyhands_core::api::command::{Renewal, ReplicaReport};
 use manyhands_core::api::reply::LeaseGrant;
 use manyhands_core::base::id::{HostId, JobId, ReplicaId, UnitId};
 use manyhands_core::base::{quantity, text as saved};
-use manyhands_core::internal::{SetQuota, inspect};
+use manyhands_core::internal::{SetQuota, inspect, parse_sensor_text};
 use manyhands_core::job::Counts;
 use manyhands_core::job::manifest::{AppVersion, Draft};
 use manyhands_core::job::requirement::Capabilities;
@@ -194,6 +194,9 @@ pub fn texts(bytes: &[u8]) {
     }
     if let Ok(span) = quantity::span(text) {
         assert_eq!(quantity::span(&format!("{} ms", span.0)), Ok(span));
+    }
+    if let Ok(value) = parse_sensor_text(text) {
+        assert_eq!(parse_sensor_text(&format!("{value}e-3")), Ok(value));
     }
     check_text_round_trip::<Invite>(text);
     check_text_round_trip::<Address>(text);

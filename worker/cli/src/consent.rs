@@ -139,13 +139,16 @@ async fn gather_facts(
     record: &Path,
 ) -> Result<Facts, Failure> {
     let slot = doctor::inspect_slot(slots.clone(), config.priority).await?;
+    let machine_cores = config.machine_cores();
     Ok(Facts {
         address: invite.endpoint().to_string(),
         nickname: config.nickname.clone(),
         isa: plain(&slot.isa),
         isolation: slot.isolation().to_vec(),
-        slots: config.slots.get(),
+        slots: config.owner.limits.idle.cores.of(machine_cores).clamp(1, config.slots.get()),
         low_priority: config.priority == Priority::Lowest,
+        cpu_percent: config.owner.limits.idle.cpu_percent,
+        memory_bytes: config.owner.limits.idle.memory_bytes,
         disk_bytes: config.disk_bytes_max,
         day_bytes: config.owner.limits.network_day_bytes,
         month_bytes: config.owner.limits.network_month_bytes,

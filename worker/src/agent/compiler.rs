@@ -1,8 +1,8 @@
 //! Compiles large modules once per machine, before any unit of their jobs gets a slot.
 //!
 //! The compiler is a separate process, so the slots can compute other jobs meanwhile. It compiles
-//! one module at a time with one thread per slot, at the slots' priority and within a program's
-//! memory limit. The native code is stored in a folder that all slots read, and survives restarts.
+//! one module at a time with one thread per allowed core, at the slots' priority and within a
+//! program's memory limit. All slots read the native code from a folder, also after a restart.
 //!
 //! It also *warms up* programs: it runs their initialisation and saves the memory as an *image*.
 
@@ -19,6 +19,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
+use super::memory::ProcessCell;
 use super::slot_commands::SlotCommands;
 use super::throttle::{DutyCycle, Throttle};
 use crate::cache::blocking;
@@ -70,6 +71,7 @@ pub(super) struct WarmUp {
 struct Progress {
     status: Compiling,
     memory_bytes: u64,
+    threads: usize,
 }
 
 #[derive(Debug)]
@@ -100,30 +102,43 @@ impl CompilerHandle {
 pub(super) struct Compiler {
     requests: mpsc::Sender<CompileRequest>,
     duty_cycle: watch::Sender<DutyCycle>,
+    cores: watch::Sender<u32>,
     progress: watch::Receiver<Option<Progress>>,
+    pub(super) process: ProcessCell,
     task: JoinSet<()>,
 }
 
 impl Compiler {
     /// Spawns the task. It starts a process for each module, and stops the process afterwards.
-    pub(super) fn start(commands: SlotCommands, folder: PathBuf, limits: CompileLimits) -> Self {
+    pub(super) fn start(commands: SlotCommands, folder: PathBuf, memory_bytes: u64) -> Self {
         let (requests, queue) = mpsc::channel(REQUESTS_MAX);
         let (duty_cycle, duty_cycle_rx) = watch::channel(DutyCycle::FULL);
         let (progress_tx, progress) = watch::channel(None);
         let throttle = Throttle::new(duty_cycle_rx, 0);
         let bytes_per_ms = INITIAL_BYTES_PER_MS;
-        let state =
-            CompilerTask { throttle, progress_tx, folder, limits, bytes_per_ms, last: None };
+        let (cores, process) = (watch::Sender::new(0), ProcessCell::default());
+        let state = CompilerTask {
+            throttle,
+            cores: cores.subscribe(),
+            progress_tx,
+            process: process.clone(),
+            folder,
+            limits: CompileLimits { memory_bytes, threads: 1 },
+            bytes_per_ms,
+            last: None,
+        };
         let mut task = JoinSet::new();
         task.spawn(state.serve(commands, queue));
-        Self { requests, duty_cycle, progress, task }
+        Self { requests, duty_cycle, cores, progress, process, task }
     }
 
     pub(super) fn handle(&self) -> CompilerHandle {
         CompilerHandle(self.requests.clone())
     }
 
-    pub(super) fn throttle(&self, duty_cycle: DutyCycle) {
+    /// The next module gets a thread for each of the allowed `cores`.
+    pub(super) fn throttle(&self, duty_cycle: DutyCycle, cores: u32) {
+        self.cores.send_if_modified(|current| std::mem::replace(current, cores) != cores);
         self.duty_cycle
             .send_if_modified(|current| std::mem::replace(current, duty_cycle) != duty_cycle);
     }
@@ -136,6 +151,11 @@ impl Compiler {
     /// The memory that the compilation in progress may need.
     pub(super) fn memory_bytes(&self) -> Option<u64> {
         self.progress.borrow().as_ref().map(|it| it.memory_bytes)
+    }
+
+    /// The threads of the compilation in progress.
+    pub(super) fn threads(&self) -> Option<u32> {
+        self.progress.borrow().as_ref().and_then(|it| u32::try_from(it.threads).ok())
     }
 
     pub(super) async fn shutdown(&mut self) {
@@ -153,7 +173,9 @@ struct Processes {
 
 struct CompilerTask {
     throttle: Throttle,
+    cores: watch::Receiver<u32>,
     progress_tx: watch::Sender<Option<Progress>>,
+    process: ProcessCell,
     /// The process's output folder.
     folder: PathBuf,
     limits: CompileLimits,
@@ -180,6 +202,7 @@ impl CompilerTask {
                 () = done.closed() => None,
             };
             self.progress_tx.send_replace(None);
+            self.process.set(None);
             // Releasing the memory matters more than a faster start for the next module.
             drop(processes);
             self.last = matches!(outcome, Some(Ok(()))).then(|| (module.digest, Instant::now()));
@@ -215,6 +238,7 @@ impl CompilerTask {
 
     async fn compile(&mut self, slot: &mut Slot, module: &Module) -> Result<(), HostError> {
         let Module { path, digest, bytes, .. } = module;
+        self.limits.threads = self.cores.wait_for(|it| *it > 0).await.map_or(1, |it| *it as usize);
         let mut spec = RunSpec::compile(path.clone(), *digest, *bytes, self.limits);
         spec.output_folder.clone_from(&self.folder);
         if let Some(WarmUp { inputs, memory_bytes, image }) = &module.warm_up {
@@ -225,6 +249,7 @@ impl CompilerTask {
         let mut run =
             slot.start(&spec).await.map_err(|error| HostError::new(HostErrorKind::Slot, error))?;
         let control = run.control();
+        self.process.set(run.process_id());
         self.throttle.reset();
         self.publish_progress(module, 0);
         loop {
@@ -286,7 +311,8 @@ impl CompilerTask {
         let percent = (bytes * 100 / module.bytes.max(1)).min(PERCENT_MAX);
         let about_percent = u8::try_from(percent).unwrap_or(u8::MAX);
         let status = Compiling { job: module.job.clone(), about_percent, cpu_ms };
-        self.progress_tx.send_replace(Some(Progress { status, memory_bytes: module.memory_bytes }));
+        let (memory_bytes, threads) = (module.memory_bytes, self.limits.threads);
+        self.progress_tx.send_replace(Some(Progress { status, memory_bytes, threads }));
     }
 }
 

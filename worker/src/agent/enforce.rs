@@ -36,6 +36,7 @@ impl Agent {
         if !self.machine.is_draining {
             self.apply_decision();
             self.release_memory();
+            self.machine.enforce_memory_limit();
         }
     }
 
@@ -91,10 +92,10 @@ impl Agent {
             }
         }
         let may_compile = allowed > 0 && self.machine.has_memory_for(None);
-        let percent = if may_compile { self.machine.governor.decision.cpu_percent } else { 0 };
-        self.machine.pool.compiler.throttle(DutyCycle::percent(percent));
+        let duty_cycle = if may_compile { self.machine.duty_cycle() } else { DutyCycle::STOPPED };
+        self.machine.pool.compiler.throttle(duty_cycle, allowed);
         let is_compiling = self.machine.pool.compiler.memory_bytes().is_some();
-        self.machine.tier.throttle(DutyCycle::percent(if is_compiling { 0 } else { percent }));
+        self.machine.tier.throttle(if is_compiling { DutyCycle::STOPPED } else { duty_cycle });
         if running == 0 {
             self.machine.governor.probe.set_computing(false);
         }

@@ -97,6 +97,7 @@ impl Agent {
         wakes_at: Option<Instant>,
     ) -> Result<(), WorkerError> {
         let Self { machine, projects, next_to_poll, .. } = self;
+        let is_computing = machine.is_computing() && !machine.is_draining;
         tokio::select! {
             (index, wakeup) = wait_for_any(projects, *next_to_poll) => {
                 *next_to_poll = index.0 + 1;
@@ -114,6 +115,10 @@ impl Agent {
                 self.preempt();
                 self.report_state();
                 self.publish_snapshot();
+                Ok(())
+            }
+            _ = machine.memory.tick.tick(), if is_computing => {
+                machine.enforce_memory_limit();
                 Ok(())
             }
             Some(call) = machine.requests.recv() => {

@@ -7,6 +7,7 @@ use manyhands_sandbox::internal::OVER_DISK_LIMIT;
 use manyhands_sandbox::{HostError, HostErrorKind};
 
 use super::job::JobError;
+use super::run_spec::RunSpecError;
 use super::source::FetchError;
 use crate::cache::{CacheError, DownloadError, UploadError};
 use crate::slots::native::StoreError;
@@ -19,6 +20,7 @@ pub(super) fn from_job(error: &JobError) -> Failure {
     let kind = match error {
         JobError::Blob(error) => download_kind(error),
         JobError::Cache(error) => cache_kind(error),
+        JobError::Memory(_) => FailureKind::Declined,
         JobError::Image(StoreError::Full) => FailureKind::CacheFull,
         JobError::Image(StoreError::Io(error)) if error.kind() == ErrorKind::StorageFull => {
             FailureKind::DiskFull
@@ -37,9 +39,15 @@ pub(super) fn from_fetch(error: &FetchError) -> Failure {
     match error {
         FetchError::Blob(download) => Failure::new(download_kind(download), error),
         FetchError::NoSuchUnit(_) | FetchError::List(_) => Failure::new(FailureKind::Host, error),
+        FetchError::Memory(_) => Failure::new(FailureKind::Declined, error),
         FetchError::Outdated => Failure::new(FailureKind::Outdated, error), // inputs withdrawn
         FetchError::Unreachable => Failure::new(FailureKind::Transient, error),
     }
+}
+
+pub(super) fn from_spec(error: &RunSpecError) -> Failure {
+    let is_declined = matches!(error, RunSpecError::Memory(_));
+    Failure::new(if is_declined { FailureKind::Declined } else { FailureKind::Host }, error)
 }
 
 pub(super) fn from_run(error: &HostError) -> Failure {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use manyhands_core::base::time::Span;
 use manyhands_core::host::availability::AvailabilityForecast;
+use manyhands_core::internal::CpuLimit;
 use manyhands_core::worker::availability::Availability;
 use manyhands_core::worker::governor::reason::Reason;
 use manyhands_core::worker::governor::{
@@ -13,11 +14,12 @@ use manyhands_core::worker::governor::{
 use manyhands_net::internal::{TrafficLimit, TrafficMeter};
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at};
 
+use super::throttle::DutyCycle;
 use crate::cache::Cache;
 use crate::clock;
 use crate::config::Config;
 use crate::peers::Peers;
-use crate::probe::{Probe, ProbeConfig};
+use crate::probe::{Probe, ProbeConfig, usage};
 use crate::state_files::StateFiles;
 
 /// Interval between decisions. User input triggers a decision immediately.
@@ -42,6 +44,8 @@ pub(super) struct GovernorDriver {
     pub(super) probe: Probe,
     pub(super) decision: Decision,
     traffic: Arc<TrafficMeter>,
+    cpu: CpuLimit,
+    machine_cores: u32,
     tick: Interval,
     /// Tracks how often and for how long this machine is free to compute.
     availability: Availability,
@@ -86,6 +90,8 @@ impl GovernorDriver {
             core,
             probe,
             traffic,
+            cpu: CpuLimit::default(),
+            machine_cores: config.machine().cores,
             decision: Decision::NOTHING,
             tick,
             forecast: availability.forecast(),
@@ -125,6 +131,7 @@ impl GovernorDriver {
         self.traffic.take_postponed().into_iter().for_each(|it| self.core.postpone_upload(it));
         self.decision = self.core.tick(now, &readings, activity);
         self.limit_traffic();
+        self.cpu.update(&self.decision, now.uptime, usage::own_cpu_time);
         let is_paused = self.decision.slots == 0;
         self.paused_since = is_paused.then(|| self.paused_since.unwrap_or_else(Instant::now));
         let moved = |usage: Option<Spent>| usage.map_or(0, |it| it.moved_bytes);
@@ -140,6 +147,11 @@ impl GovernorDriver {
         is_due
     }
 
+    /// The share of the time for which each of this many threads may run.
+    pub(super) fn duty_cycle(&self, threads: u32) -> DutyCycle {
+        DutyCycle::percent(self.cpu.duty_cycle(&self.decision, threads, self.machine_cores))
+    }
+
     fn limit_traffic(&self) {
         let limit = |(left_bytes, period_bytes)| TrafficLimit { left_bytes, period_bytes };
         let is_forbidden = self.decision == Decision::NOTHING || self.decision.no_network.is_some();
@@ -149,6 +161,7 @@ impl GovernorDriver {
     /// Applies new limits and rules, which may need different sensors.
     pub(super) fn reconfigure(&mut self, config: &Config) {
         self.core.adopt(config.owner.limits, config.owner.rules.clone());
+        self.core.set_machine(config.machine());
         self.probe = start_probe(config, &self.core);
     }
 

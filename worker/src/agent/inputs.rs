@@ -9,6 +9,8 @@ use manyhands_core::unit::replica::CheckpointRef;
 use manyhands_core::worker::protocol::Fetch;
 use manyhands_sandbox::checkpoint;
 
+use super::job::total_bytes;
+use super::memory::MemoryCheck;
 use super::resources::{Inputs, Native};
 use super::source::{BlobSource, FetchError};
 use crate::cache::{self, DownloadError, Pin};
@@ -37,10 +39,15 @@ pub(super) fn without_io(fetch: &Fetch<Native>) -> Option<Inputs> {
 pub(super) async fn fetch(
     fetch: &Fetch<Native>,
     source: &BlobSource,
+    memory: MemoryCheck,
 ) -> Result<Inputs, FetchError> {
     let (replica, index) = (fetch.replica, fetch.replica.unit.index);
     let unit = fetch.job.manifest.unit(index).ok_or(FetchError::NoSuchUnit(index))?;
     let blobs = unit.inputs.iter().map(|(_, blob)| blob).chain(&unit.stdin);
+    if fetch.job.program().is_some() {
+        memory
+            .check(fetch.job.manifest.draft().app.memory_bytes_max, total_bytes(blobs.clone()))?;
+    }
     source.cache.check_fit(blobs.clone()).map_err(DownloadError::from)?;
     let sizes = blobs.map(|blob| (blob.digest, blob.bytes));
     source.cache.check_download(sizes).map_err(DownloadError::from)?;

@@ -23,6 +23,7 @@ pub(super) use self::image::Image;
 pub(crate) use self::image::NativeAllowance;
 pub(super) use self::prepared::PreparedModules;
 pub(super) use self::program::{Program, Toolchain};
+use super::memory::MemoryCheck;
 use super::source::BlobSource;
 use crate::cache::Pin;
 
@@ -57,7 +58,7 @@ pub(super) async fn load(
     blobs: &BlobSource,
     toolchain: &Toolchain,
     description: &JobDescription,
-    slot_memory_bytes: u64,
+    (slot_memory_bytes, memory): (u64, MemoryCheck),
 ) -> Result<Job, JobError> {
     let digest = description.manifest;
     verify_signature(description)?;
@@ -73,7 +74,11 @@ pub(super) async fn load(
             allowance.check(description, app, version.memory_bytes_max)?;
             Some((allowance, app))
         }
-        None => check_fit(&manifest, slot_memory_bytes).map(|()| None)?,
+        None => {
+            check_fit(&manifest, slot_memory_bytes)?;
+            memory.check(version.memory_bytes_max, total_bytes(common_artefacts(&manifest)))?;
+            None
+        }
     };
     blobs.cache.check_fit(common_artefacts(&manifest))?;
     let sizes: Vec<_> = common_artefacts(&manifest).map(|it| (it.digest, it.bytes)).collect();
@@ -110,6 +115,10 @@ fn verify_signature(description: &JobDescription) -> Result<(), JobError> {
     submitter
         .verify(MANIFEST_SIGNATURE, description.manifest.as_bytes(), &description.signature)
         .map_err(|BadSignature| JobError::Forged(description.manifest))
+}
+
+pub(super) fn total_bytes<'a>(blobs: impl Iterator<Item = &'a Artefact>) -> u64 {
+    blobs.fold(0, |sum, blob| sum.saturating_add(blob.bytes))
 }
 
 fn common_artefacts(manifest: &Manifest) -> impl Iterator<Item = &Artefact> {

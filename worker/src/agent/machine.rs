@@ -13,6 +13,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
 use super::governor::GovernorDriver;
+use super::memory::{MemoryMeter, MemoryNeed};
 use super::pilot::Pilot;
 use super::pool::{SlotPool, slot_folder};
 use super::remote_consent::Remote;
@@ -64,6 +65,7 @@ pub(crate) struct Machine {
     pub(super) cores: CoreTable<usize>,
     /// How many programs like the latest ones fit into memory, if that limits them.
     pub(super) memory_slots: Option<u32>,
+    pub(super) memory: MemoryMeter,
     /// Contains one folder for each slot.
     pub(super) slots_folder: PathBuf,
     /// Contains compiled programs and their memory images.
@@ -105,8 +107,9 @@ impl SlotMode {
 pub(super) struct Assignment {
     pub(super) project: ProjectIndex,
     pub(super) replica: ReplicaId,
-    /// The program's memory limit.
-    memory_bytes: u64,
+    pub(super) memory: MemoryNeed,
+    /// Set while it is being killed for its size: the memory that it needs, and the limit.
+    pub(super) declined: Option<(u64, u64)>,
     /// CPU time used so far.
     pub(super) cpu_ms: u64,
     charge: Charge,
@@ -128,11 +131,20 @@ impl Assignment {
     pub(super) fn new(
         project: ProjectIndex,
         replica: ReplicaId,
-        memory_bytes: u64,
+        memory: MemoryNeed,
         charge: Charge,
     ) -> Self {
         let state = RunState::Running;
-        Self { project, replica, memory_bytes, cpu_ms: 0, charge, is_yielding: false, state }
+        Self {
+            project,
+            replica,
+            memory,
+            declined: None,
+            cpu_ms: 0,
+            charge,
+            is_yielding: false,
+            state,
+        }
     }
 
     /// Whether this is the live assignment of `replica` in `project`.
@@ -163,6 +175,7 @@ impl Machine {
             last_used: vec![Instant::now(); slots],
             cores: CoreTable::default(),
             memory_slots: None,
+            memory: MemoryMeter::new(),
             slots_folder,
             programs_folder: commands.current().compiled_folder,
             commands,
@@ -184,7 +197,14 @@ impl Machine {
     pub(super) fn resume(&mut self, slot: usize) {
         self.modes[slot] = SlotMode::Running;
         self.governor.probe.set_computing(true);
-        self.pool.throttle(slot, DutyCycle::percent(self.governor.decision.cpu_percent));
+        self.pool.throttle(slot, self.duty_cycle());
+    }
+
+    /// The share of the time for which programs and compilers may run.
+    pub(super) fn duty_cycle(&self) -> DutyCycle {
+        let tier = self.tier.memory_bytes().map(|_| 1);
+        let compiler = self.pool.compiler.threads().or(tier).unwrap_or(0);
+        self.governor.duty_cycle(self.cores.busy() + compiler)
     }
 
     pub(super) fn suspend(&mut self, slot: usize) {
@@ -195,7 +215,7 @@ impl Machine {
     pub(super) fn assign(&mut self, slot: usize, assignment: Assignment, cores: u32) {
         self.cores.start(slot, cores, self.governor.decision.slots, clock::monotonic());
         self.assignments[slot] = Some(assignment);
-        self.memory_slots = self.config.memory_budget().concurrency(self.program_sizes());
+        self.memory_slots = self.memory_concurrency();
     }
 
     /// Records the total CPU time that a slot's replica has used so far.
@@ -277,18 +297,5 @@ impl Machine {
     /// The number of slots that the governor and the memory allow.
     pub(super) fn usable_slots(&self) -> u32 {
         self.governor.decision.slots.min(self.memory_slots.unwrap_or(u32::MAX))
-    }
-
-    /// Whether the memory suffices for the assigned programs, the compiler and one `further`
-    /// program. Nothing waits on an empty machine, since no memory would become free.
-    pub(super) fn has_memory_for(&self, further: Option<u64>) -> bool {
-        // The tier's compiler waits for the other one.
-        let compiler = self.pool.compiler.memory_bytes().or_else(|| self.tier.memory_bytes());
-        let sizes = || self.program_sizes().chain(compiler).chain(further);
-        sizes().count() <= 1 || self.config.memory_budget().admits(sizes())
-    }
-
-    fn program_sizes(&self) -> impl Iterator<Item = u64> {
-        self.assignments.iter().flatten().map(|it| it.memory_bytes)
     }
 }

@@ -11,11 +11,12 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 
 use super::compiler::Compiler;
+use super::memory::ProcessCell;
 use super::run_spec::Spec;
 use super::slot_commands::SlotCommands;
 use super::throttle::{DutyCycle, Throttle};
 use crate::slots::native::{Control, NativeSpec, Runner};
-use crate::slots::{CompileLimits, RunSpec, Slot, SlotEvent};
+use crate::slots::{RunSpec, Slot, SlotEvent};
 
 /// Capacity of a slot's command queue, which must hold a run followed by a drain and a kill.
 const COMMANDS_MAX: usize = 4;
@@ -36,6 +37,7 @@ enum PoolCommand {
 pub(super) struct SlotPool {
     commands: Vec<mpsc::Sender<PoolCommand>>,
     duty_cycles: Vec<watch::Sender<DutyCycle>>,
+    processes: Vec<ProcessCell>,
     events: mpsc::Receiver<(usize, SlotEvent)>,
     tasks: JoinSet<()>,
     pub(super) compiler: Compiler,
@@ -52,6 +54,7 @@ impl SlotPool {
     ) -> Self {
         let (sender, events) = mpsc::channel(EVENTS_MAX * slots);
         let (mut tasks, runner) = (JoinSet::new(), runner.map(Arc::new));
+        let processes: Vec<_> = (0..slots).map(|_| ProcessCell::default()).collect();
         let senders = (0..slots).map(|index| {
             let (command_tx, commands) = mpsc::channel(COMMANDS_MAX);
             let (duty_cycle, receiver) = watch::channel(DutyCycle::FULL);
@@ -60,6 +63,7 @@ impl SlotPool {
                 index,
                 commands,
                 throttle,
+                process: processes[index].clone(),
                 events: sender.clone(),
                 runner: runner.clone(),
             };
@@ -68,9 +72,13 @@ impl SlotPool {
         });
         let (commands, duty_cycles) = senders.unzip();
         let compiler_folder = slot_folder(slots_folder, slots);
-        let limits = CompileLimits { memory_bytes, threads: slots };
-        let compiler = Compiler::start(slot_commands.clone(), compiler_folder, limits);
-        Self { commands, duty_cycles, events, tasks, compiler }
+        let compiler = Compiler::start(slot_commands.clone(), compiler_folder, memory_bytes);
+        Self { commands, duty_cycles, processes, events, tasks, compiler }
+    }
+
+    /// The slots that have a sandbox process, with its id.
+    pub(super) fn processes(&self) -> impl Iterator<Item = (usize, u32)> {
+        self.processes.iter().enumerate().filter_map(|(slot, it)| Some((slot, it.get()?)))
     }
 
     /// Sets the share of the time that a slot may run.
@@ -104,6 +112,7 @@ impl SlotPool {
 
     /// Kills a slot's run, or its idle process.
     pub(super) fn kill(&self, slot: usize) {
+        self.processes[slot].set(None);
         self.send_command(slot, PoolCommand::Kill);
     }
 
@@ -124,6 +133,7 @@ struct SlotTask {
     index: usize,
     commands: mpsc::Receiver<PoolCommand>,
     throttle: Throttle,
+    process: ProcessCell,
     events: mpsc::Sender<(usize, SlotEvent)>,
     runner: Option<Arc<Runner>>,
 }
@@ -140,7 +150,11 @@ impl SlotTask {
                     }
                     let has_pool = match spec {
                         Spec::Sandboxed(spec) => self.run(&mut slot, &spec).await,
-                        Spec::Native(spec) => self.run_native(*spec).await,
+                        Spec::Native(spec) => {
+                            slot.stop_process();
+                            self.process.set(None);
+                            self.run_native(*spec).await
+                        }
                     };
                     if !has_pool {
                         return;
@@ -151,12 +165,13 @@ impl SlotTask {
                 // The run has ended in the meantime.
                 PoolCommand::Checkpoint | PoolCommand::Drain => {}
             }
+            self.process.set(slot.process_id());
         }
     }
 
     /// Like [`run`](Self::run), in a container.
     async fn run_native(&mut self, spec: NativeSpec) -> bool {
-        let Self { index, commands, throttle, events, runner } = self;
+        let Self { index, commands, throttle, events, runner, .. } = self;
         let Some(runner) = runner else { unreachable!("no native job loads without a runner") };
         let (control, receiver) = watch::channel(Control::Run);
         // The run must not wait for the agent, and the next progress replaces a lost one.
@@ -192,6 +207,7 @@ impl SlotTask {
             }
         };
         let control = run.control();
+        self.process.set(run.process_id());
         self.throttle.reset();
         loop {
             let wakeup = tokio::select! {

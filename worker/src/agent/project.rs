@@ -24,6 +24,7 @@ use super::connection::Connection;
 use super::credit::CreditTracker;
 use super::job::NativeAllowance;
 use super::machine::{Machine, ProjectIndex};
+use super::memory::MemoryNeed;
 use super::recovery;
 use super::resources::Native;
 use super::run_spec;
@@ -253,15 +254,14 @@ impl Project {
         self.had_work_at.is_some_and(|at| now.since(at) <= WORK_GAP_MAX)
     }
 
-    /// The memory limit of the lease that would start next, if the machine has cores for one. None
+    /// The needs of the lease that would start next, if the machine has cores for one. None
     /// starts while undelivered outputs exceed the cache's limit.
-    pub(super) fn next_memory_bytes(&self, machine: &Machine) -> Option<u64> {
+    pub(super) fn next_memory_need(&self, machine: &Machine) -> Option<MemoryNeed> {
         let next = self.protocol.next_admitted(|cores| machine.may_start(cores))?;
         if self.protocol.leases().ended() > 0 && self.cache.is_over_limit() {
             return None;
         }
-        let draft = next.job.as_ref()?.manifest.draft();
-        Some(run_spec::limits(draft, next.grant.lease.raised_limits()).memory_bytes)
+        Some(run_spec::memory_need(next.job.as_ref()?, next.grant.lease.raised_limits()))
     }
 
     /// Whether nothing is left to compute or to report.

@@ -11,7 +11,8 @@ use manyhands_core::job::requirement::Kind;
 use manyhands_core::worker::protocol::{Grant, Run};
 use manyhands_sandbox::{Halt, Limits, guest};
 
-use super::job::{Code, Image};
+use super::job::{Code, Image, Job};
+use super::memory::{MemoryNeed, OverMemory};
 use super::resources::{Content, Inputs, Native};
 use super::source::FetchError;
 use crate::clock;
@@ -31,11 +32,8 @@ pub(super) enum RunSpecError {
          or exceed this worker's `slot_memory` setting"
     )]
     RaisedLimits,
-    #[error(
-        "cannot run the unit: it needs more memory than this worker's limits now allow; after a \
-         restart, the worker gets no such units"
-    )]
-    Memory,
+    #[error(transparent)]
+    Memory(OverMemory),
     #[error(
         "cannot rerun part of the unit to find where two hosts' results differ: its program does \
          not support checkpoints"
@@ -78,7 +76,8 @@ pub(super) fn build(
     let inline_inputs = add_dependent(&inputs.dependent, &mut files);
     let limits = limits(draft, raised);
     if limits.memory_bytes > allowed_bytes {
-        return Err(RunSpecError::Memory);
+        let (needed_bytes, limit_bytes) = (limits.memory_bytes, allowed_bytes);
+        return Err(RunSpecError::Memory(OverMemory { needed_bytes, limit_bytes }));
     }
     let seed = job.manifest.unit_seed(&job.digest, index);
     let program = match &job.code {
@@ -144,8 +143,13 @@ fn input_files(
     Ok(files)
 }
 
+pub(super) fn memory_need(job: &Job, raised: RaisedLimits) -> MemoryNeed {
+    let declared_bytes = limits(job.manifest.draft(), raised).memory_bytes;
+    MemoryNeed { job: job.digest, declared_bytes, is_native: job.program().is_none() }
+}
+
 /// The job's limits, except for those that a retry raised.
-pub(super) fn limits(draft: &Draft, raised: RaisedLimits) -> Limits {
+fn limits(draft: &Draft, raised: RaisedLimits) -> Limits {
     let mut limits = guest::limits(draft);
     limits.memory_bytes = raised.memory_bytes.unwrap_or(limits.memory_bytes);
     limits.cpu_ms = raised.cpu_ms.map_or(limits.cpu_ms, |cpu| cpu.0);

@@ -8,6 +8,7 @@ use manyhands_core::worker::protocol::{Failure, FailureKind, RunEvent};
 use manyhands_sandbox::{Outcome, RunReport};
 
 use super::machine::{Assignment, Machine, ProjectIndex, RunState, SlotMode};
+use super::memory::OverMemory;
 use super::pool::slot_folder;
 use super::project::Project;
 use super::resources::Native;
@@ -29,7 +30,7 @@ impl Agent {
         while let next = self.next_project()
             && let Some(slot) = self.machine.assignments.iter().position(Option::is_none)
             && let Some(project) = next.and_then(|index| self.projects.get_mut(&index))
-            && self.machine.has_memory_for(project.next_memory_bytes(&self.machine))
+            && self.machine.has_memory_for(project.next_memory_need(&self.machine))
             && start_run(slot, project, &mut self.machine)
         {}
         self.apply_displacement();
@@ -74,7 +75,6 @@ fn start_run(slot: usize, project: &mut Project, machine: &mut Machine) -> bool 
     };
     let replica = run.grant.lease.replica;
     project.science.on_run_started(replica.unit.job);
-    machine.resume(slot);
     match run_spec::build(&run, &slot_folder(&machine.slots_folder, slot), &machine.config) {
         Ok(mut spec) => {
             // A longer run is charged as it proceeds.
@@ -82,16 +82,16 @@ fn start_run(slot: usize, project: &mut Project, machine: &mut Machine) -> bool 
                 project.protocol.run_time().average().unwrap_or(SLICE_MIN).min(SLICE_MIN);
             let charge = machine.shares.begin(&project.index, expected);
             let draft = run.job.manifest.draft();
-            let memory_bytes =
-                run_spec::limits(draft, run.grant.lease.raised_limits()).memory_bytes;
-            let assignment = Assignment::new(project.index, replica, memory_bytes, charge);
+            let memory = run_spec::memory_need(&run.job, run.grant.lease.raised_limits());
+            let assignment = Assignment::new(project.index, replica, memory, charge);
             machine.assign(slot, assignment, draft.app.kind.cores().into());
+            machine.resume(slot);
             let sandboxed = if let Spec::Sandboxed(spec) = &mut spec { Some(spec) } else { None };
             machine.tier.start(slot, sandboxed.map(Box::as_mut), &run);
             machine.pool.run(slot, spec);
         }
         Err(error) => {
-            project.on_run(replica, RunEvent::Failed(Failure::new(FailureKind::Host, &error)));
+            project.on_run(replica, RunEvent::Failed(failure::from_spec(&error)));
         }
     }
     true
@@ -99,7 +99,7 @@ fn start_run(slot: usize, project: &mut Project, machine: &mut Machine) -> bool 
 
 fn on_run_event(slot: usize, event: SlotEvent, project: &mut Project, machine: &mut Machine) {
     let Some(assignment) = &mut machine.assignments[slot] else { return };
-    let Assignment { replica, is_yielding, .. } = *assignment;
+    let Assignment { replica, is_yielding, declined, .. } = *assignment;
     let event = match event {
         SlotEvent::Started { step } => {
             if step > 0 {
@@ -125,7 +125,10 @@ fn on_run_event(slot: usize, event: SlotEvent, project: &mut Project, machine: &
         SlotEvent::Preview(preview) => {
             return project.science.set_preview(replica.unit.job, preview);
         }
-        SlotEvent::Killed => RunEvent::Stopped,
+        SlotEvent::Killed => declined.map_or(RunEvent::Stopped, |(needed_bytes, limit_bytes)| {
+            let error = OverMemory { needed_bytes, limit_bytes };
+            RunEvent::Failed(Failure::new(FailureKind::Declined, &error))
+        }),
         SlotEvent::Ended(mut run) => {
             assignment.state = RunState::StoringOutputs;
             machine.record_cpu_time(slot, run.usage.cpu_ms);

@@ -6,6 +6,7 @@ use futures_util::{StreamExt as _, stream};
 use manyhands_core::base::digest::Digest;
 use manyhands_core::swarm::WHOLE_BYTES_MAX;
 
+use super::memory::OverMemory;
 use crate::cache::{Cache, DownloadError, Origin, Pin};
 
 /// Concurrent downloads of small blobs for one unit.
@@ -50,6 +51,8 @@ impl BlobSource {
 pub(super) enum FetchError {
     #[error(transparent)]
     Blob(#[from] DownloadError),
+    #[error(transparent)]
+    Memory(#[from] OverMemory),
     #[error("the coordinator assigned unit {0}, but the job has no such unit")]
     NoSuchUnit(u32),
     /// A predecessor's result has changed since the lease was granted.

@@ -21,6 +21,7 @@ use tokio::task::{AbortHandle, JoinSet};
 use super::connection::Connection;
 use super::job::{self, Job, NativeAllowance, PreparedModules, Toolchain};
 use super::machine::Machine;
+use super::memory::MemoryCheck;
 use super::outputs::{self, OutputOptions};
 use super::resources::Native;
 use super::source::BlobSource;
@@ -89,7 +90,9 @@ impl TaskRunner {
                 let source = source(job.is_confidential);
                 self.load_job(job, source, machine)
             }
-            Task::FetchInputs(fetch) => fetch_inputs(fetch, source),
+            Task::FetchInputs(fetch) => {
+                fetch_inputs(fetch, source, MemoryCheck::new(&machine.config))
+            }
             Task::StoreCheckpoint(replica, path) => {
                 let job = jobs.description(replica.unit.job);
                 let cache = self.cache.for_job(job.is_none_or(|job| job.is_confidential));
@@ -161,7 +164,7 @@ impl TaskRunner {
         source: BlobSource,
         machine: &Machine,
     ) -> Execution {
-        let memory_bytes = machine.config.slot_memory_bytes;
+        let memory = (machine.config.slot_memory_bytes, MemoryCheck::new(&machine.config));
         let toolchain = Toolchain {
             compiler: machine.pool.compiler.handle(),
             folder: machine.programs_folder.clone(),
@@ -169,7 +172,7 @@ impl TaskRunner {
             native: self.native.clone(),
         };
         Execution::Background(Box::pin(async move {
-            let loaded = job::load(&source, &toolchain, &description, memory_bytes).await;
+            let loaded = job::load(&source, &toolchain, &description, memory).await;
             loaded.map(|job| TaskOutput::Job(Arc::new(job))).map_err(|error| {
                 tracing::warn!(job = %description.id, %error, "cannot load a job");
                 failure::from_job(&error)
@@ -222,7 +225,11 @@ fn store_checkpoint(cache: &Cache, replica: ReplicaId, path: &Path) -> Execution
     }))
 }
 
-fn fetch_inputs(fetch: Fetch<Native>, source: impl FnOnce(bool) -> BlobSource) -> Execution {
+fn fetch_inputs(
+    fetch: Fetch<Native>,
+    source: impl FnOnce(bool) -> BlobSource,
+    memory: MemoryCheck,
+) -> Execution {
     if let Some(inputs) = inputs::without_io(&fetch) {
         return Execution::Inline(Box::pin(async {
             Ok(TaskOutput::Inputs { inputs, resumes: false })
@@ -230,7 +237,7 @@ fn fetch_inputs(fetch: Fetch<Native>, source: impl FnOnce(bool) -> BlobSource) -
     }
     let source = source(fetch.job.is_confidential);
     Execution::Background(Box::pin(async move {
-        let inputs = inputs::fetch(&fetch, &source).await.map_err(|error| {
+        let inputs = inputs::fetch(&fetch, &source, memory).await.map_err(|error| {
             tracing::info!(replica = %fetch.replica, %error, "cannot fetch a unit's inputs");
             failure::from_fetch(&error)
         })?;

@@ -5,8 +5,9 @@ use std::num::NonZeroU32;
 use std::path::PathBuf;
 
 use manyhands_core::base::time::Span;
+use manyhands_core::internal::MemoryLimit;
 use manyhands_core::worker::energy::{CORE_POWER, Power};
-use manyhands_core::worker::governor::limits::Machine;
+use manyhands_core::worker::governor::limits::{Limits, Machine};
 use manyhands_core::worker::memory::MemoryBudget;
 use manyhands_core::worker::self_assign::AWAY_AFTER;
 use manyhands_net::internal::LanEndpoint;
@@ -104,6 +105,8 @@ impl Config {
         let share_bytes = raw.slot_memory.unwrap_or_else(|| default_share(memory_bytes, slots));
         let memory_bytes = memory_bytes.max(share_bytes.saturating_mul(2 * u64::from(slots.get())));
         let owner = raw.policy(memory_bytes)?;
+        let share_bytes =
+            raw.slot_memory.unwrap_or(share_within(&owner.limits, share_bytes, slots));
         let budget = MemoryBudget::new(slots.get(), share_bytes, &owner.limits);
         let slot_memory_bytes = raw.slot_memory.unwrap_or_else(|| budget.program_bytes_max());
         let always = raw.is_always();
@@ -199,12 +202,22 @@ impl Config {
 
     /// The memory of each slot while all of them are busy.
     pub(crate) fn slot_share_bytes(&self) -> u64 {
-        self.slot_memory_bytes.min(default_share(self.memory_bytes, self.slots))
+        let bytes = self.slot_memory_bytes.min(default_share(self.memory_bytes, self.slots));
+        share_within(&self.owner.limits, bytes, self.slots)
     }
 
     /// The memory budget under the owner's current limits.
     pub(crate) fn memory_budget(&self) -> MemoryBudget {
         MemoryBudget::new(self.slots.get(), self.slot_share_bytes(), &self.owner.limits)
+    }
+
+    /// The limit on all memory, while the machine is in use or idle.
+    pub(crate) fn memory_limit(&self, is_in_use: bool) -> MemoryLimit {
+        let Limits { in_use, idle, .. } = self.owner.limits;
+        let default = Limits::gentle(self.memory_bytes).idle.memory_bytes;
+        let is_lower = is_in_use && in_use.memory_bytes != default;
+        let bytes = idle.memory_bytes.min(if is_lower { in_use.memory_bytes } else { u64::MAX });
+        MemoryLimit { bytes, is_strict: bytes != default }
     }
 
     /// A project's sharing settings. Only the first project uses a configured listen address.
@@ -218,4 +231,9 @@ impl Config {
 /// Half of the machine's memory, divided among the slots.
 fn default_share(memory_bytes: u64, slots: NonZeroU32) -> u64 {
     memory_bytes / 2 / u64::from(slots.get())
+}
+
+/// Reduces a slot's share so that all slots fit into the owner's limit.
+fn share_within(limits: &Limits, bytes: u64, slots: NonZeroU32) -> u64 {
+    bytes.min((limits.idle.memory_bytes / u64::from(slots.get())).max(SLOT_MEMORY_BYTES_MIN))
 }

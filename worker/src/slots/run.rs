@@ -200,6 +200,10 @@ impl<'a> Run<'a> {
         self.control.clone()
     }
 
+    pub(crate) fn process_id(&self) -> Option<u32> {
+        self.connection.as_ref()?.child.id()
+    }
+
     /// Returns the next event, or `None` after the last. This is not cancel safe: in `select!`, use
     /// [`Run::wait`] instead.
     pub async fn next(&mut self) -> Option<SlotEvent> {

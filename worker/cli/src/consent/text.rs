@@ -36,6 +36,9 @@ pub(super) struct Facts {
     pub(super) slots: u32,
     /// Whether programs run at idle priority.
     pub(super) low_priority: bool,
+    /// The limits for an idle machine.
+    pub(super) cpu_percent: u8,
+    pub(super) memory_bytes: u64,
     /// The limits on disk space, and on the traffic of a day and of a month.
     pub(super) disk_bytes: u64,
     pub(super) day_bytes: Option<u64>,
@@ -74,18 +77,24 @@ pub(super) fn for_terminal(facts: &Facts) -> String {
 }
 
 fn substitute(body: &str, facts: &Facts) -> String {
-    let watts = WATTS_PER_CORE * u64::from(facts.slots);
+    let watts =
+        (WATTS_PER_CORE * u64::from(facts.slots) * u64::from(facts.cpu_percent)).div_ceil(100);
     let nickname = match facts.nickname.as_str() {
         "" => "A generated name (`host-…`)".to_owned(),
         name => format!("The name `{name}`"),
     };
     let share =
         if facts.low_priority { "only spare CPU time" } else { "a normal share of CPU time" };
-    let disk = size(facts.disk_bytes);
+    let share = match facts.cpu_percent {
+        100 => share.to_owned(),
+        percent => format!("{share} (at most {percent} %)"),
+    };
+    // The template has one placeholder for both.
+    let disk = format!("{}. Memory: {}", size(facts.disk_bytes), size(facts.memory_bytes));
     let sharing = traffic(facts) + &sharing(&facts.sharing);
     let values = [
         ("{place}", facts.address.as_str()),
-        ("{share}", share),
+        ("{share}", &share),
         ("{walls}", &describe_isolation(&facts.isolation)),
         ("{watts}", &watts.to_string()),
         ("{slots}", &facts.slots.to_string()),
@@ -208,6 +217,8 @@ mod tests {
             isolation: layers.map(|name| layer(name, true)).into(),
             slots: 16,
             low_priority: true,
+            cpu_percent: 100,
+            memory_bytes: 8 << 30,
             disk_bytes: 4 << 30,
             day_bytes: None,
             month_bytes: None,
@@ -234,7 +245,7 @@ mod tests {
         facts.nickname = "n".repeat(40);
         facts.low_priority = false;
         facts.isolation[3].set_is_active(false);
-        facts.slots = 1024;
+        (facts.slots, facts.cpu_percent, facts.memory_bytes) = (1024, 50, 12_345 << 20);
         (facts.day_bytes, facts.month_bytes) = (Some(500 << 20), Some(10 << 30));
         facts.sharing.mode = Mode::Full;
         for text in [typical, for_terminal(&facts)] {
@@ -273,7 +284,7 @@ mod tests {
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(text.contains("about 80 W more while all 16 slots compute"), "{text}");
         assert!(text.contains("up to 2.0 kWh a day; an estimate"), "{text}");
-        assert!(text.contains("up to 4 GiB"), "{text}");
+        assert!(text.contains("Disk: up to 4 GiB. Memory: 8 GiB."), "{text}");
     }
 
     #[test]

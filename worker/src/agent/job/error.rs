@@ -8,6 +8,7 @@ use manyhands_proto::convert::{MANIFEST_BYTES_MAX, WireError};
 use manyhands_proto::identity::KeyError;
 use manyhands_sandbox::HostError;
 
+use crate::agent::memory::OverMemory;
 use crate::cache::{CacheError, DownloadError};
 use crate::slots::native::StoreError;
 
@@ -23,6 +24,8 @@ pub(in crate::agent) enum JobError {
     Cache(#[from] CacheError),
     #[error(transparent)]
     Image(#[from] StoreError),
+    #[error(transparent)]
+    Memory(#[from] OverMemory),
     /// The job description or manifest is malformed.
     #[error("the coordinator sent an invalid job description: {0}")]
     Description(#[from] WireError),
