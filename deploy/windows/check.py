@@ -28,6 +28,7 @@ EXPECTED = "p=60013 composite residue=0xb8b92efd12999cfc\n"
 TIME_ZONE = "Asia/Tokyo"
 # Pixels from the top of the tray's menu.
 MENU = {"Pause": 38, "Resume": 38, "Open": 72, "Leave": 115, "Quit": 141}
+ROW = 17
 SETTINGS = """nickname = "windows"
 slots = 1
 checkpoint_interval = "1 s"
@@ -102,8 +103,8 @@ class Check:
     def screenshot(self, name: str) -> None:
         run("import", "-window", "root", self.pictures / f"{name}.png")
 
-    def choose(self, item: str, picture: str = "") -> None:
-        """Clicks the tray icon and an item of its menu; in a submenu, the only item."""
+    def choose(self, item: str, picture: str = "", details: int = 0, row: int = 0) -> None:
+        """Clicks the tray icon and an item below the menu's details, then a row of its submenu."""
         def menus() -> set[str]:
             search = ["search", "--onlyvisible", "--class", "^manyhands.exe$"]
             return set(run("xdotool", *search, check=False).split())
@@ -111,13 +112,16 @@ class Check:
         # The menu follows the worker's state within this time.
         run("xdotool", "mousemove", 1012, 690, "sleep", 2, "click", 3)
         (menu,) = wait_for("the menu", menus)
-        run("xdotool", "mousemove", "--window", menu, 40, MENU[item], "sleep", 0.5)
-        if picture:
+        run("xdotool", "mousemove", "--window", menu, 40, MENU[item] + ROW * details, "sleep", 0.5)
+        if picture and item != "Leave":
             self.screenshot(picture)
         run("xdotool", "click", 1)
         if item == "Leave":
             (submenu,) = wait_for("the submenu", lambda: menus() - {menu})
-            run("xdotool", "mousemove", "--window", submenu, 40, 12, "sleep", 0.5, "click", 1)
+            run("xdotool", "mousemove", "--window", submenu, 40, 12 + ROW * row, "sleep", 0.5)
+            if picture:
+                self.screenshot(picture)
+            run("xdotool", "click", 1)
 
     def submit(self, name: str, module: Path, values: list[Any], quorum: int) -> int:
         """Submits a job file as Notepad saves it, from a Windows folder with a non-ASCII name."""
@@ -151,6 +155,11 @@ class Check:
     def resumed_steps(self, log: Path) -> list[int]:
         return list(map(int, re.findall(r"resumed from a checkpoint.*step=(\d+)", text_of(log))))
 
+    def open_link(self, link: str) -> None:
+        # Wine's shell ignores a user's own URL handlers, so run the registered command directly.
+        handler = self.windows.value(r"HKCU\Software\Classes\manyhands\shell\open\command", "")
+        self.windows.run_line(handler.replace("%1", link))
+
     def install(self) -> None:
         """The join page's installer shows its first page, and installs silently."""
         self.linux.manyhands("coordinator", "release", self.packages, "--unsigned",
@@ -177,9 +186,7 @@ class Check:
         """The join page's link opens the consent page, and the worker starts only after it."""
         self.data.mkdir()
         (self.data / "settings.toml").write_text(SETTINGS, encoding="utf-16")
-        # Wine's shell ignores a user's own URL handlers, so run the registered command directly.
-        handler = self.windows.value(r"HKCU\Software\Classes\manyhands\shell\open\command", "")
-        self.windows.run_line(handler.replace("%1", self.linux.join_page_buttons()[1]))
+        self.open_link(self.linux.join_page_buttons()[1])
         page = wait_for("the consent page", self.windows.opened)[0]
         run(
             "chromium", "--headless", "--disable-gpu", "--disable-background-networking",
@@ -280,6 +287,38 @@ class Check:
         run("xdotool", "sleep", 2)
         return progress(self.windows.status()) if before and ticks() == before else 0
 
+    def projects(self) -> None:
+        """A second project is joined, paused and left, while the first keeps its worker."""
+        windows, data = self.windows, self.work / "stars"
+        settings = self.work / "stars.toml"
+        settings.write_text("[site]\nname = 'Stars & Moons'\nlisten = '127.0.0.1:0'\n")
+        stars = start(self.work / "stars.log", self.linux.program, "coordinator",
+                      "--config", settings, "--data", data, "--listen", "127.0.0.1:0")
+
+        def connections() -> list[bool]:
+            return list(map(is_connected, windows.status().get("projects", [])))
+
+        try:
+            wait_for("the second coordinator", (data / "address").exists)
+            workers, pages = windows.processes("--grace"), len(windows.opened())
+            self.open_link(self.linux.manyhands("invite", "--data", data))
+            page = wait_for("the consent page", lambda: windows.opened()[pages:])[0]
+            answers = ("load", "name", "Stars & Moons"), ("agree", "title", "Thank you")
+            for action, key, value in answers:
+                body = json.dumps({"action": action}).encode()
+                with urllib.request.urlopen(f"{page}action", body) as response:
+                    assert json.load(response)[key] == value
+            wait_for("both connect", lambda: connections() == [True, True])
+            windows.manyhands("worker", "pause", "--project", "Stars & Moons")
+            wait_for("the second pauses", lambda: connections() == [True, False])
+            self.choose("Leave", picture="projects", details=1, row=1)
+            wait_for("the second is left", lambda: connections() == [True])
+            assert windows.processes("--grace") == workers
+            self.results(self.submit("after leaving", MERSENNE, [127], quorum=1), {"windows"})
+        finally:
+            stars.kill()
+            stars.wait()
+
     def hours(self) -> None:
         """Quiet hours use local time. The data folder has a long, non-ASCII path."""
         now = datetime.now(ZoneInfo(TIME_ZONE))
@@ -376,9 +415,11 @@ class Check:
     def uninstall(self) -> None:
         """Leaving withdraws consent. Uninstalling removes everything but the data."""
         windows = self.windows
+        withdrawals = text_of(self.data / "consent.jsonl").count("withdrawn")
         self.choose("Leave")
-        wait_for("the withdrawal", lambda: "withdrawn" in text_of(self.data / "consent.jsonl"))
-        assert windows.status() == {}
+        wait_for("the withdrawal",
+                 lambda: text_of(self.data / "consent.jsonl").count("withdrawn") > withdrawals)
+        wait_for("the worker exits", lambda: windows.status() == {})
         windows.wine(windows.program.with_name("uninstall.exe"), "/S")
         wait_for("the program is gone", lambda: not windows.program.parent.exists())
         assert windows.processes() == [] and (self.data / "key").exists()
@@ -433,7 +474,8 @@ class Check:
         assert not windows.program.exists() and (settings.parent / "worker/key").exists()
 
 
-STEPS = ["quorum", "python", "interruptions", "hours", "coordinator", "update", "uninstall", "lab"]
+STEPS = ["quorum", "python", "interruptions", "projects", "hours", "coordinator", "update",
+         "uninstall", "lab"]
 
 
 def main() -> None:

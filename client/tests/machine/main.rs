@@ -17,6 +17,7 @@ mod mail;
 #[cfg(target_os = "linux")]
 mod native;
 mod page;
+mod projects;
 #[cfg(target_os = "linux")]
 mod proxy;
 #[cfg(target_os = "linux")]
@@ -84,6 +85,7 @@ fn main() -> std::process::ExitCode {
         native::limits::libraries_see_the_units_cores,
         native::limits::image_above_the_hosts_limit_is_refused,
         page::page_updates_live_and_accepts_commands,
+        projects::volunteer_adds_weights_pauses_and_leaves_on_the_page,
         proxy::nginx_passes_on_damage_and_broken_downloads,
         service::without_systemd_nothing_is_installed,
         site::people_join_submit_watch_fetch_and_cancel,
@@ -97,6 +99,7 @@ fn main() -> std::process::ExitCode {
         consent::join_page_offers_the_download_for_the_visitors_system,
         consent::worker_joins_only_after_consent_in_the_browser,
         page::page_updates_live_and_accepts_commands,
+        projects::volunteer_adds_weights_pauses_and_leaves_on_the_page,
         site::people_join_submit_watch_fetch_and_cancel,
         certificate::site_obtains_and_stores_a_certificate,
     )

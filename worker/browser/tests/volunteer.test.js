@@ -107,6 +107,9 @@ test("a volunteer goes from a tab to two computers, loses all, and recovers", as
   const tab = await openPage(browser, grid);
   await tab.click("#start");
   await grid.run("watch", await grid.mersenne([521, 607]));
+  await tab.waitForSelector("#keep:not([hidden])");
+  // The offer stands without computing.
+  await tab.reload();
   await tab.locator("#keep button").click();
   const login = await browser.waitForTarget((target) => target.url().includes("/login/"));
   const page = await login.page();
