@@ -25,7 +25,7 @@ impl Agent {
     }
 
     fn ready_projects(&self) -> impl Iterator<Item = &Project> {
-        self.projects.values().filter(|it| it.next_memory_bytes(&self.machine).is_some())
+        self.projects.values().filter(|it| it.next_memory_need(&self.machine).is_some())
     }
 
     /// The number of slots for which a project should hold leases.

@@ -106,7 +106,7 @@ impl Config {
         let memory_bytes = memory_bytes.max(share_bytes.saturating_mul(2 * u64::from(slots.get())));
         let owner = raw.policy(memory_bytes)?;
         let share_bytes =
-            raw.slot_memory.unwrap_or(share_within(&owner.limits, share_bytes, slots));
+            raw.slot_memory.unwrap_or_else(|| share_within(&owner.limits, share_bytes, slots));
         let budget = MemoryBudget::new(slots.get(), share_bytes, &owner.limits);
         let slot_memory_bytes = raw.slot_memory.unwrap_or_else(|| budget.program_bytes_max());
         let always = raw.is_always();
