@@ -20,6 +20,7 @@ mod worker;
 // Types and functions.
 
 pub use self::replicates::Replicate;
+pub use self::worker::DECLINED;
 pub use crate::account::quota::Reached as ExceededQuota;
 pub use crate::account::rank::Rank as AdminRole;
 pub use crate::api::account_change::{
@@ -41,7 +42,6 @@ pub use crate::job::native::{
 };
 pub use crate::job::restrictions::{HostChoice, RestrictionError, RestrictionKeys, Restrictions};
 pub use crate::job::withdrawal::Withdrawals;
-pub use crate::schedule::share::preemption::{Interruptions, SLICE_MIN, TimeUsed, time_slice};
 pub use crate::store::Voucher as Contributor;
 pub use crate::trust::Reached as AchievedBound;
 pub use crate::trust::job_stats::Test as CheckKind;
@@ -51,6 +51,7 @@ pub use crate::worker::cores::CoreTable;
 pub use crate::worker::cpu_limit::CpuLimit;
 pub use crate::worker::governor::sensor_text::{SensorTextError, parse_sensor_text};
 pub use crate::worker::memory_limit::{Eviction, MemoryLimit, MemoryPeaks, SlotUse};
+pub use crate::worker::preemption::{Interruptions, SLICE_MIN, TimeUsed, time_slice};
 
 // Variants with fields. An alias works in patterns too.
 

@@ -14,6 +14,7 @@ pub mod governor;
 pub mod memory;
 pub(crate) mod memory_limit;
 pub mod pilot;
+pub(crate) mod preemption;
 pub mod protocol;
 pub mod retained;
 pub mod retry;

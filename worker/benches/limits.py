@@ -107,7 +107,8 @@ class Lab:
 
     def start_worker(self, slots: int, settings: str = "") -> int:
         head = f"slots = {slots}\nalways = true\npriority = 'inherited'\npeers.mode = 'off'\n"
-        return self.serve("worker", f"{head}{settings}\n{self.tables}", "connect", "worker", "--yes")
+        text = f"{head}{settings}\n{self.tables}"
+        return self.serve("worker", text, "connect", "worker", "--yes")
 
     def add_projects_with_inputs(self, units: int, mib: int) -> None:
         for name in "primes", "stars":

@@ -9,6 +9,7 @@ mod credit;
 mod drain;
 mod enforce;
 mod event_loop;
+mod eviction;
 mod failure;
 mod fault;
 mod governor;

@@ -7,7 +7,8 @@
 //! consent.jsonl  the append-only consent records
 //! native-consent.jsonl
 //!                the same for native jobs
-//! projects.json  the list of projects; see `project_list`
+//! joined-projects.json
+//!                the list of projects; see `project_list`
 //! spool.db       leases, unacknowledged reports, newest checkpoints
 //! coordinators   the project's signed list of coordinator addresses
 //! blobs/         downloaded and computed blobs, by digest
@@ -16,7 +17,7 @@
 //! native-jobs/   unpacked images, and the scratch folders of native units
 //! peers          the address book of peers
 //! control        the control socket (Windows uses a named pipe instead)
-//! diary, budget, wish, availability, credit, ahead, joined-address, programs
+//! diary, budget, wish, availability, credit, ahead, joined-address, program-ids
 //!                file names of statistics and the owner's last command; see `state_files`
 //! projects/KEY/  the key, spool, cache, peers and credit of each additional project
 //! page-token     the secret part of the web page's URL

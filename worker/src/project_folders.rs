@@ -87,7 +87,8 @@ pub(crate) fn free_space(data: &DataFolder, folder: &ProjectFolder, invite: &Inv
                 disk::remove(&file.path())?;
             }
         }
-        state_files(folder).forget_programs()
+        state_files(folder).forget_programs();
+        Ok(())
     };
     if let Err(error) = free() {
         tracing::warn!(%error, "cannot delete the files of a project that was left");

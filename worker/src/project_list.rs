@@ -1,8 +1,8 @@
 //! The list of a machine's projects, which the worker, its page, the tray and all commands share.
 //!
-//! It is `projects.json` in the data folder. Commands add to it, and a starting worker copies the
-//! projects of its settings into it. The consent records say which of them may be worked for. A
-//! running worker follows both files, so a change needs no restart.
+//! It is `joined-projects.json` in the data folder. Commands add to it, and a starting worker
+//! copies the projects of its settings into it. The consent records say which of them may be worked
+//! for. A running worker follows both files, so a change needs no restart.
 
 mod file;
 mod listed;

@@ -15,7 +15,7 @@
 //! ahead         60000                              milliseconds beyond the project's share
 //! remote        on | paused                        remote control is allowed, or has paused it
 //! joined-address  manyhands://HOST:PORT/#KEY       the project's invite, without its token
-//! programs      9f2c01d47be3a655                   ids of the project's files in `modules/`
+//! program-ids   9f2c01d47be3a655                   ids of the project's files in `modules/`
 //! ```
 //!
 //! None of these files is essential: unreadable data is skipped, and write errors are only logged.
@@ -132,7 +132,7 @@ impl StateFiles {
     }
 
     pub(crate) fn read_programs(&self) -> Vec<String> {
-        self.text("programs").lines().map(str::to_owned).collect()
+        self.text("program-ids").lines().map(str::to_owned).collect()
     }
 
     /// Records that the project uses the files in `modules/` that are derived from these digests.
@@ -142,12 +142,12 @@ impl StateFiles {
         let new: Vec<String> = new.filter(|id| !ids.contains(id)).collect();
         if !new.is_empty() {
             ids.extend(new);
-            self.replace("programs", &ids[ids.len().saturating_sub(PROGRAMS_MAX)..].join("\n"));
+            self.replace("program-ids", &ids[ids.len().saturating_sub(PROGRAMS_MAX)..].join("\n"));
         }
     }
 
-    pub(crate) fn forget_programs(&self) -> std::io::Result<()> {
-        manyhands_os::disk::remove(&self.folder.join("programs"))
+    pub(crate) fn forget_programs(&self) {
+        self.replace("program-ids", "");
     }
 
     /// How much CPU time the project had received beyond its fair share.

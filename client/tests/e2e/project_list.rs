@@ -117,6 +117,31 @@ impl Volunteer {
     }
 }
 
+#[test]
+fn leaving_and_erasing_spare_other_files_in_the_data_folder() {
+    let mut volunteer = Volunteer::new(2);
+    let root = volunteer.grids[0].path("volunteer");
+    let names =
+        ["programs/a", "program-ids/a", "modules/a", "blobs/a", "projects/a", "projects.json"];
+    for path in names.map(|name| root.join(name)) {
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, "mine").unwrap();
+    }
+    for project in 0..2 {
+        volunteer.join(project);
+        volunteer.grids[project].finish(volunteer.submit(project, 127, 1));
+    }
+    assert_eq!(volunteer.ok(&["site"]).lines().count(), 2);
+    assert_eq!(volunteer.ok(&["site", "--project", "stars"]).lines().count(), 1);
+    volunteer.ok(&["leave", "--project", "primes"]);
+    assert_eq!(volunteer.ok(&["site"]).lines().count(), 1);
+    volunteer.ok(&["erase", "--yes", "--project", "primes"]);
+    volunteer.ok(&["erase", "--yes"]);
+    for name in names {
+        assert_eq!(fs::read_to_string(root.join(name)).unwrap(), "mine", "{name}");
+    }
+}
+
 /// What the volunteer has asked for in one project.
 #[derive(Clone, Debug, Default)]
 struct Model {

@@ -72,10 +72,7 @@ pub enum AccountError {
     #[error("host {0} is already admitted, so it needs no approval")]
     NeedsNoApproval(HostId),
     /// The host was removed from its account.
-    #[error(
-        "host {host} was removed from its account, and will be erased in {left}; to undo that, \
-         sign in with `manyhands worker site`, or ask the grid's operator for a pardon"
-    )]
+    #[error("host {host} was removed from its account{}", describe_removal(*left))]
     Removed {
         /// The host.
         host: HostId,
@@ -94,4 +91,14 @@ impl From<Merge> for ChangeAccount {
     fn from(Merge { by, code }: Merge) -> Self {
         Self { by: Some(by), recovery: None, action: AccountAction::Merge(code) }
     }
+}
+
+fn describe_removal(left: Span) -> String {
+    if left == Span(0) {
+        return ", and is being erased".to_owned();
+    }
+    format!(
+        ", and will be erased in {left}; to undo that, sign in with `manyhands worker site`, or \
+         ask the grid's operator for a pardon"
+    )
 }

@@ -161,7 +161,7 @@ pub enum Refusal {
     /// The host's data was erased.
     #[error(
         "host {0} was erased at its owner's request; to join again, this machine needs a new key \
-         and an invite: run `manyhands worker erase` first"
+         and an invite: run `manyhands worker erase` first, with `--project` if it has several"
     )]
     HostForgotten(HostId),
     /// No host has this key.

@@ -180,7 +180,7 @@ pub enum Idle {
     )]
     TooLong,
     /// The host is backing off after errors.
-    #[error("the host's last units ended in errors, so it is waiting before it tries again")]
+    #[error("the host's last units ended in errors or exceeded its limits, so it waits a while")]
     Backoff,
     /// No remaining unit is available to this host.
     #[error("all remaining units are running, need a different volunteer, or await a retry")]

@@ -150,3 +150,6 @@ impl Fault {
         self.is_blamed()
     }
 }
+
+/// Starts the host error with which a worker declines a unit.
+pub const DECLINED: &str = crate::host::errors::DECLINED;

@@ -7,7 +7,7 @@
 //!
 //! - A unit is charged its estimated time when it starts, and the charge is corrected when it ends.
 //!   Otherwise all slots that become free together would go to one project.
-//! - A long unit stops at a checkpoint once its project is too far ahead (`preemption`).
+//! - A long unit stops at a checkpoint once its project is too far ahead (`worker::preemption`).
 //! - A project whose units are still downloading is skipped, and keeps its pass.
 //! - A project that had no work resumes level with the others. If it could catch up on the unused
 //!   time, it would monopolise the machine for days.
@@ -18,7 +18,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::time::Span;
 
-pub(crate) mod preemption;
 mod slots;
 
 pub use self::slots::slots_for;

@@ -1,7 +1,7 @@
 //! Enforces the owner's memory limit on measured use.
 //!
-//! [`MemoryBudget`](super::memory::MemoryBudget) admits programs by their declared memory. A process
-//! also holds its unit's files and compiled code, which only a measurement covers.
+//! [`MemoryBudget`](super::memory::MemoryBudget) admits programs by their declared memory. A
+//! process also holds its unit's files and compiled code, which only a measurement covers.
 
 use std::collections::BTreeMap;
 

@@ -86,7 +86,7 @@ fn declining_counts_against_neither_host_nor_unit() {
         let replica = grid.lease(host, 1)[0];
         grid.report(host, replica, host_error("declined: too large"));
         assert_eq!(grid.host_row(host).counters.error, 0);
-        assert_eq!(grid.request(host, 1).idle, Some(Idle::Backoff));
+        assert!(grid.host_row(host).errors.is_some(), "it backs off");
     }
     let why = format!("{:?}", grid.query(&Query::Why(Subject::Unit(job.unit(0)))));
     assert!(why.contains("declined: too large"), "{why}");

@@ -9,7 +9,7 @@
 //! On loopback, a link may be plain text. The client then declares its key, unauthenticated, in the
 //! header [`KEY_HEADER`]. TLS links ignore that header and use only the key from the handshake.
 
-mod accept;
+pub(crate) mod accept;
 mod certificate;
 mod connect;
 mod connection;

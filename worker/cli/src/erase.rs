@@ -29,8 +29,8 @@ const RETAINED_IN_FULL: &str = "The coordinator retains this host's number, key,
 ///
 /// The coordinator anonymises this host. Then the worker's data folder is removed, including the
 /// key, consent records, cache and unreported work. A running worker is stopped first. Erasing your
-/// last computer also erases your name and your recovery code. With `--project`, only that project's
-/// key and files are removed, and the worker goes on with the others.
+/// last computer also erases your name and your recovery code. With `--project`, only that
+/// project's key and files are removed, and the worker goes on with the others.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: manyhands worker erase\n\n\
     Once its key is erased, this machine can only rejoin as a new host.")]

@@ -1,4 +1,4 @@
-//! Combines the settings, the project list and `--join` into the projects that a worker starts with.
+//! Combines the settings, the project list and `--join` into the projects of a worker.
 
 use std::path::Path;
 

@@ -30,7 +30,7 @@ pub(crate) struct Share {
     #[arg(long, value_name = "NAME")]
     project: String,
     /// A share of 3 gets three times the time of a share of 1; 0 gets only what no other can use
-    #[arg(value_name = "SHARE", value_parser = clap::value_parser!(u32).range(..=i64::from(SHARE_MAX)))]
+    #[arg(value_parser = clap::value_parser!(u32).range(..=i64::from(SHARE_MAX)))]
     share: u32,
     #[command(flatten)]
     worker: WorkerSelector,

@@ -159,8 +159,12 @@ impl Worker {
         traffic.set_limit(None, true);
         let updates = UpdateChecker::new(&update, proxy.as_ref(), &config.data_dir, &traffic)?;
         let data = config.data_dir.clone();
-        if has_new_project(&set, &data)? && running::reload(&data).await? {
-            return add_to_running(config, &set, (&slots, yes), context).await;
+        if has_new_project(&set, &data)? {
+            if running::reload(&data).await? {
+                return add_to_running(config, &set, (&slots, yes), context).await;
+            }
+        } else if !set.joins.is_empty() && running::reload(&data).await.unwrap_or(false) {
+            return Err(already_joined(&data));
         }
         consent::skip_withdrawn(&mut config, |invite| set.is_joining(invite), context)?;
         let method = consent::require(&config, &slots, yes, context).await?;
@@ -229,6 +233,12 @@ fn has_new_project(set: &ProjectSet, data: &Path) -> Result<bool, Failure> {
         list.current().any(|it| it.is_served_by(invite) && !it.is_paused && it.ended.is_none())
     };
     Ok(!set.joins.iter().all(is_active))
+}
+
+fn already_joined(data: &Path) -> Failure {
+    let folder = data.display();
+    Failure::failed(format!("another worker is using the data folder {folder}, for this project"))
+        .hint("see `manyhands worker status`; machines that share a home folder each need --data")
 }
 
 /// Obtains consent for the new projects, and hands them to the worker that is running.

@@ -21,7 +21,7 @@ impl Agent {
     pub(super) fn drain(&mut self) {
         if !std::mem::replace(&mut self.machine.is_draining, true) {
             let grace = self.machine.config.drain_grace;
-            tracing::info!(%grace, "saving running units and reporting finished ones before shutdown");
+            tracing::info!(%grace, "saving running units and reporting finished ones");
             self.indices().into_iter().for_each(|index| self.drain_project(index));
         }
     }

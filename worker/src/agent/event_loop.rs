@@ -84,7 +84,7 @@ impl Agent {
     async fn apply_list(&mut self) -> bool {
         let before = (self.is_outdated, self.projects.len());
         if let Err(error) = Box::pin(self.reconcile()).await {
-            self.machine.record_error(&error.to_string());
+            self.machine.record_error(&error.to_string(), None);
         }
         self.is_outdated = false;
         before != (false, self.projects.len())

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use manyhands_core::base::id::ReplicaId;
 use manyhands_core::base::time::Span;
-use manyhands_core::internal::CoreTable;
+use manyhands_core::internal::{CoreTable, DECLINED, MemoryLimit};
 use manyhands_core::schedule::share::{Charge, Shares};
 use manyhands_net::internal::TrafficMeter;
 use rand_core::Rng as _;
@@ -82,7 +82,8 @@ pub(crate) struct Machine {
     pub(super) requests: mpsc::Receiver<AgentCall>,
     pub(super) status: watch::Sender<Status>,
     pub(super) snapshots: Snapshots,
-    pub(super) last_error: Option<LastError>,
+    /// With the project that it concerns, if any.
+    pub(super) last_error: Option<(LastError, Option<ProjectIndex>)>,
 }
 
 /// Whether the governor lets a slot run.
@@ -272,11 +273,14 @@ impl Machine {
     }
 
     /// Records a host error for the status display. A repeated error is logged only once.
-    pub(super) fn record_error(&mut self, message: &str) {
-        if self.last_error.as_ref().is_none_or(|last| last.message != message) {
+    pub(super) fn record_error(&mut self, message: &str, project: Option<ProjectIndex>) {
+        if message.starts_with(DECLINED) {
+            tracing::info!("{message}");
+        } else if self.last_error.as_ref().is_none_or(|(last, _)| last.message != message) {
             tracing::warn!(error = message, "host error");
         }
-        self.last_error = Some(LastError { at_ms: clock::now().0, message: message.to_owned() });
+        let error = LastError { at_ms: clock::now().0, message: message.to_owned() };
+        self.last_error = Some((error, project));
     }
 
     pub(super) fn busy_slots(&self) -> usize {
@@ -292,6 +296,30 @@ impl Machine {
     /// Whether the governor allows one more run with this many cores.
     pub(super) fn may_start(&self, cores: u32) -> bool {
         self.cores.admits(cores, self.governor.decision.slots, clock::monotonic())
+    }
+
+    pub(super) fn memory_limit(&self) -> MemoryLimit {
+        self.config.memory_limit(self.governor.core.is_in_use())
+    }
+
+    /// How many programs like the assigned ones fit into memory, if that limits them.
+    fn memory_concurrency(&self) -> Option<u32> {
+        let declared = self
+            .config
+            .memory_budget()
+            .concurrency(self.memory_needs().map(|it| it.declared_bytes));
+        let total = self
+            .memory_needs()
+            .map(|it| self.memory.expected_bytes(it))
+            .fold(0, u64::saturating_add);
+        let measured =
+            self.memory_limit().bytes.saturating_mul(self.busy_slots() as u64).checked_div(total);
+        let measured = measured.and_then(|count| u32::try_from(count.max(1)).ok());
+        declared.into_iter().chain(measured.filter(|count| *count < self.config.slots.get())).min()
+    }
+
+    pub(super) fn memory_needs(&self) -> impl Iterator<Item = MemoryNeed> {
+        self.assignments.iter().flatten().map(|it| it.memory)
     }
 
     /// The number of slots that the governor and the memory allow.

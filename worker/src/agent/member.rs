@@ -8,7 +8,7 @@ use crate::data_folder::ProjectFolder;
 use crate::project_list::ListedProject;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Standing {
+pub(super) enum MemberStatus {
     Joined,
     /// Its owner has withdrawn consent.
     Left,
@@ -23,7 +23,7 @@ pub(super) struct Member {
     pub(super) invite: Invite,
     /// The invites of the machine's other projects, whose folders it must not get.
     pub(super) others: Vec<Invite>,
-    pub(super) standing: Standing,
+    pub(super) status: MemberStatus,
     pub(super) folder: Option<ProjectFolder>,
     /// Its files while it is closed, which count against the disk limit.
     pub(super) idle_cache: Option<Cache>,
@@ -36,8 +36,8 @@ pub(super) struct Member {
 impl Member {
     pub(super) fn new(listed: ListedProject, invite: Invite, others: Vec<Invite>) -> Self {
         let (folder, idle_cache, error, computed_ms) = Default::default();
-        let standing = Standing::Unlisted;
-        Self { listed, invite, others, standing, folder, idle_cache, error, computed_ms }
+        let status = MemberStatus::Unlisted;
+        Self { listed, invite, others, status, folder, idle_cache, error, computed_ms }
     }
 
     /// The name in the settings, or else the coordinator's address.
@@ -46,11 +46,11 @@ impl Member {
     }
 
     pub(super) fn state(&self) -> ProjectState {
-        match self.standing {
-            Standing::Left | Standing::Unlisted => ProjectState::Leaving,
-            Standing::Joined if self.listed.ended.is_some() => ProjectState::Ended,
-            Standing::Joined if self.listed.is_paused => ProjectState::Paused,
-            Standing::Joined => ProjectState::Active,
+        match self.status {
+            MemberStatus::Left | MemberStatus::Unlisted => ProjectState::Leaving,
+            MemberStatus::Joined if self.listed.ended.is_some() => ProjectState::Ended,
+            MemberStatus::Joined if self.listed.is_paused => ProjectState::Paused,
+            MemberStatus::Joined => ProjectState::Active,
         }
     }
 

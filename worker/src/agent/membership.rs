@@ -6,7 +6,7 @@
 use manyhands_proto::invite::Invite;
 
 use super::machine::ProjectIndex;
-use super::member::{Member, Standing};
+use super::member::{Member, MemberStatus};
 use super::project::Project;
 use super::state::Agent;
 use crate::consent::ConsentState;
@@ -41,7 +41,7 @@ impl Agent {
         });
         match result {
             Ok(list) => list.iter().for_each(|list| self.adopt(list)),
-            Err(error) => self.machine.record_error(&error.to_string()),
+            Err(error) => self.machine.record_error(&error.to_string(), None),
         }
     }
 
@@ -84,13 +84,13 @@ impl Agent {
             let was_started_with =
                 self.machine.config.projects.iter().any(|it| is_configured(&it.invite));
             let listed = list.get(&key);
-            member.standing = match listed.map(|it| (it.origin, list.consent(it))) {
-                Some((_, ConsentState::Withdrawn(_))) => Standing::Left,
-                None | Some((Origin::Removed, _)) => Standing::Unlisted,
-                Some((_, ConsentState::Given)) => Standing::Joined,
+            member.status = match listed.map(|it| (it.origin, list.consent(it))) {
+                Some((_, ConsentState::Withdrawn(_))) => MemberStatus::Left,
+                None | Some((Origin::Removed, _)) => MemberStatus::Unlisted,
+                Some((_, ConsentState::Given)) => MemberStatus::Joined,
                 // Whoever starts a worker answers for the consent to its projects.
-                Some((_, ConsentState::Unknown)) if was_started_with => Standing::Joined,
-                Some((_, ConsentState::Unknown)) => Standing::Unlisted,
+                Some((_, ConsentState::Unknown)) if was_started_with => MemberStatus::Joined,
+                Some((_, ConsentState::Unknown)) => MemberStatus::Unlisted,
             };
             let Some(listed) = listed else { continue };
             if !listed.is_served_by(&member.invite) {
@@ -139,7 +139,7 @@ impl Agent {
             }
         }
         self.divide_cache();
-        if self.members.iter().all(|it| it.standing != Standing::Joined) {
+        if self.members.iter().all(|it| it.status != MemberStatus::Joined) {
             tracing::info!("no project is left");
             self.drain();
         }
@@ -150,13 +150,13 @@ impl Agent {
     async fn settle(&mut self, index: ProjectIndex) -> Result<(), WorkerError> {
         let is_open = |other: usize| self.projects.contains_key(&ProjectIndex(other));
         let users = self.members.iter().enumerate().filter(|(other, member)| {
-            *other != index.0 && (member.standing == Standing::Joined || is_open(*other))
+            *other != index.0 && (member.status == MemberStatus::Joined || is_open(*other))
         });
         let taken: Vec<_> = users.filter_map(|(_, member)| member.folder.as_ref()).collect();
         let Member { invite, others, .. } = &self.members[index.0];
-        let folder = match self.members[index.0].standing {
-            Standing::Joined => Some(self.opener.assign_folder(invite, others, &taken)),
-            Standing::Left | Standing::Unlisted => {
+        let folder = match self.members[index.0].status {
+            MemberStatus::Joined => Some(self.opener.assign_folder(invite, others, &taken)),
+            MemberStatus::Left | MemberStatus::Unlisted => {
                 locate(self.opener.data_folder.root(), invite, others)
             }
         };
@@ -173,7 +173,7 @@ impl Agent {
             earlier.for_each(|it| it.idle_cache = None);
             return self.open(index).await;
         }
-        if member.standing == Standing::Left || member.listed.ended.is_some() {
+        if member.status == MemberStatus::Left || member.listed.ended.is_some() {
             if folder.blobs().exists() {
                 free_space(&self.opener.data_folder, &folder, &member.invite);
             }
@@ -214,7 +214,7 @@ impl Agent {
 
     /// Frees the space of the projects that were left during the shutdown.
     pub(super) fn free_left_projects(&self) {
-        for member in self.members.iter().filter(|it| it.standing == Standing::Left) {
+        for member in self.members.iter().filter(|it| it.status == MemberStatus::Left) {
             if let Some(folder) = member.folder.as_ref().filter(|it| it.blobs().exists()) {
                 free_space(&self.opener.data_folder, folder, &member.invite);
             }
@@ -230,7 +230,7 @@ impl Agent {
     fn divide_cache(&self) {
         let open = self.projects.values().map(|project| &project.cache);
         let idle = self.members.iter().filter_map(|member| member.idle_cache.as_ref());
-        let joined = self.members.iter().filter(|it| it.standing == Standing::Joined);
+        let joined = self.members.iter().filter(|it| it.status == MemberStatus::Joined);
         let count = joined.filter(|it| it.listed.ended.is_none()).count().max(1) as u64;
         open.chain(idle).for_each(|it| it.set_limit(self.machine.config.cache_bytes_max / count));
     }
@@ -238,7 +238,7 @@ impl Agent {
     /// Fails if every project has refused to enrol this host for good. Their invites are then of no
     /// use, so the next project that is joined replaces them.
     pub(super) fn check_admitted(&mut self) -> Result<(), WorkerError> {
-        let joined = self.members.iter().filter(|it| it.standing == Standing::Joined).count();
+        let joined = self.members.iter().filter(|it| it.status == MemberStatus::Joined).count();
         if self.projects.values().filter(|it| it.rejection.is_some()).count() < joined.max(1) {
             return Ok(());
         }

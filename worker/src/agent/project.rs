@@ -226,7 +226,7 @@ impl Project {
                 Action::VerifyCache => self.cache.invalidate(),
                 Action::Subscribe(manifests) => self.peers.set_self_assigned_jobs(&manifests),
                 Action::Publish(commitment) => self.peers.commit(commitment),
-                Action::ShowError(message) => machine.record_error(&message),
+                Action::ShowError(message) => machine.record_error(&message, Some(self.index)),
                 Action::Log(replica, message) => tracing::info!(%replica, "{message}"),
             }
         }

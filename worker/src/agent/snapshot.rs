@@ -10,12 +10,12 @@ use manyhands_proto::identity::PublicKey;
 
 use super::headline::effort;
 use super::machine::{Assignment, ProjectIndex, SlotMode};
-use super::member::Standing;
 use super::project::Project;
 use super::state::Agent;
 use crate::clock;
+use crate::config::Mode;
 use crate::control::snapshot::{
-    Backlog, Coordinator, Credit, DaySummary, GovernorSummary, Network, OwnerCommand,
+    Backlog, Coordinator, Credit, DaySummary, GovernorSummary, LastError, Network, OwnerCommand,
     ProjectSummary, Sensor, Sharing, Slot, SlotState, Snapshot, VERSION, Work,
 };
 use crate::project_folders::state_files;
@@ -67,7 +67,7 @@ impl Agent {
             sensors: sensors.collect(),
             blind: [self.machine.governor.probe.problems(), governor.inactive_rules()].concat(),
             missing_isolation: self.machine.missing_isolation.clone(),
-            last_error: self.machine.last_error.clone(),
+            last_error: self.last_error(),
             network: Network { today_bytes, day_max_bytes, month_bytes, month_max_bytes },
             sharing: Some(self.sharing_summary()),
             credit: projects.iter().map(|project| project.credit).sum(),
@@ -77,11 +77,16 @@ impl Agent {
         }
     }
 
-    /// The joined projects, and those that are still being left.
-    pub(super) fn shown_projects(&self) -> impl Iterator<Item = ProjectIndex> {
-        (0..self.members.len()).map(ProjectIndex).filter(|index| {
-            self.members[index.0].standing == Standing::Joined || self.projects.contains_key(index)
-        })
+    /// The last error, with its project's name if there are several, unless that was left.
+    fn last_error(&self) -> Option<LastError> {
+        let (mut error, project) = self.machine.last_error.clone()?;
+        if let Some(project) = project {
+            self.shown_projects().find(|it| *it == project)?;
+            if self.shown_projects().count() > 1 {
+                error.message = format!("{}: {}", self.title(project), error.message);
+            }
+        }
+        Some(error)
     }
 
     fn project_summary(&self, index: ProjectIndex) -> ProjectSummary {
@@ -131,7 +136,9 @@ impl Agent {
         let tally = governor.core.tally();
         let no_network = governor.decision.no_network.as_ref();
         let summaries = self.projects.values().map(|it| it.peers.summary(tally, no_network));
-        summaries.reduce(Sharing::merge).unwrap_or_default()
+        summaries
+            .reduce(Sharing::merge)
+            .unwrap_or_else(|| Sharing { mode: Mode::Off, ..Sharing::default() })
     }
 
     fn governor_summary(&self) -> GovernorSummary {

@@ -7,7 +7,7 @@ use manyhands_proto::invite::Invite;
 
 use super::job::NativeAllowance;
 use super::machine::{Machine, ProjectIndex};
-use super::member::Member;
+use super::member::{Member, MemberStatus};
 use super::project::Project;
 use crate::project_list::ListWatcher;
 use crate::projects::ProjectOpener;
@@ -49,6 +49,14 @@ impl Agent {
     /// The open projects.
     pub(super) fn indices(&self) -> Vec<ProjectIndex> {
         self.projects.keys().copied().collect()
+    }
+
+    /// The joined projects, and those that are still being left.
+    pub(super) fn shown_projects(&self) -> impl Iterator<Item = ProjectIndex> {
+        (0..self.members.len()).map(ProjectIndex).filter(|index| {
+            self.members[index.0].status == MemberStatus::Joined
+                || self.projects.contains_key(index)
+        })
     }
 
     /// A project's name for display.

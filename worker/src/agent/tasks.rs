@@ -174,8 +174,13 @@ impl TaskRunner {
         Execution::Background(Box::pin(async move {
             let loaded = job::load(&source, &toolchain, &description, memory).await;
             loaded.map(|job| TaskOutput::Job(Arc::new(job))).map_err(|error| {
-                tracing::warn!(job = %description.id, %error, "cannot load a job");
-                failure::from_job(&error)
+                let (job, failure) = (description.id, failure::from_job(&error));
+                if matches!(failure.kind, FailureKind::Transient | FailureKind::Declined) {
+                    tracing::info!(%job, %error, "cannot load a job");
+                } else {
+                    tracing::warn!(%job, %error, "cannot load a job");
+                }
+                failure
             })
         }))
     }

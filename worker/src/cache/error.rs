@@ -15,7 +15,7 @@ pub enum CacheError {
     /// Pinned blobs leave too little space.
     #[error(
         "cannot cache {bytes} more bytes: the cache is limited to {bytes_max} bytes, and running \
-         and queued units need the files in it; increase `cache_max`"
+         and queued units need the files in it; increase `disk_max` or `cache_max`"
     )]
     Full {
         /// The size of the new blob.
@@ -24,7 +24,10 @@ pub enum CacheError {
         bytes_max: u64,
     },
     /// A unit's inputs would not fit even into an empty cache.
-    #[error("the cache is too small: the unit needs {needed}, but `cache_max` is {limit}")]
+    #[error(
+        "the cache is too small: the unit needs {needed}, but `disk_max` or `cache_max` leaves \
+         its project {limit}"
+    )]
     TooSmall {
         /// The total size of the inputs.
         needed: Size,

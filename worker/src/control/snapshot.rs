@@ -76,8 +76,8 @@ pub struct Snapshot {
     pub missing_isolation: Vec<String>,
     /// The current sensor readings.
     pub sensors: Vec<Sensor>,
-    /// One sentence for each rule that is inactive because its sensor is missing, and for each sensor
-    /// file that is unreadable or stale.
+    /// One sentence for each rule that is inactive because its sensor is missing, and for each
+    /// sensor file that is unreadable or stale.
     pub blind: Vec<String>,
     /// Today's network traffic.
     pub network: Network,

@@ -9,7 +9,7 @@ import { showScience } from "./science.js";
 import { $, bytes, coreTime, credits, describeReason, duration, element, energy, setText,
   showProgress } from "./words.js";
 
-/** The cores that each preset allows while the machine is idle, and in use; empty is the default. */
+/** The cores that each preset allows on an idle machine, and one in use; empty is the default. */
 const EFFORTS = { light: ["25 %", ""], balanced: ["100 %", ""], full: ["100 %", "100 %"] };
 
 /** The presets of a worker that ignores its user or cannot detect one: the cores, and the label. */

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use manyhands_core::base::digest::Digest;
 use manyhands_core::peer::Reach;
 use manyhands_core::swarm::WHOLE_BYTES_MAX;
+use manyhands_net::internal::metered;
 use manyhands_net::link::{self, Bounds, Incoming, Services, server_config};
 use manyhands_proto::v1::PeerMessage;
 use manyhands_proto::v1::peers_server::{Peers, PeersServer};
@@ -46,7 +47,7 @@ pub(super) async fn serve(shared: Arc<PeerState>, listener: TcpListener, cache: 
         Ok(config) => config,
         Err(error) => return tracing::warn!(%error, "cannot set up TLS for file sharing"),
     };
-    let incoming = Incoming::tls(listener, config, BOUNDS).metered(&shared.identity.public_key());
+    let incoming = metered(Incoming::tls(listener, config, BOUNDS), &shared.identity.public_key());
     let lookup = lookup::service(Arc::clone(&shared));
     let commitments = commitments::service(Arc::clone(&shared));
     let peers = PeerListener { shared, cache, open_lock: Mutex::new(()) };

@@ -54,7 +54,8 @@ fn read_value(path: &Path) -> Result<i64, String> {
     read().map_err(|error| advice::file(&error))?;
     // The unit may be in a legacy encoding.
     let text = decode(bytes.clone()).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into());
-    parse_sensor_text(&text).map_err(|error| error.to_string())
+    // So may the whole file be in UTF-16 without a byte order mark.
+    parse_sensor_text(&text.replace('\0', "")).map_err(|error| error.to_string())
 }
 
 /// The kernel's files are always current, whatever their times say.
@@ -80,7 +81,7 @@ mod tests {
         let path = folder.path().join("price");
         let utf16: Vec<u8> =
             "\u{feff}0,31 €\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
-        for content in [&b"0.31\n"[..], b"\xef\xbb\xbf0,31", b"0,31 \x80", &utf16] {
+        for content in [&b"0.31\n"[..], b"\xef\xbb\xbf0,31", b"0,31 \x80", &utf16, &utf16[2..10]] {
             std::fs::write(&path, content).unwrap();
             assert_eq!(read_one(&path), (Some(310), String::new()), "{content:?}");
         }

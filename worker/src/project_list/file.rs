@@ -14,7 +14,7 @@ use crate::consent::{self, ConsentError};
 use crate::data_folder::create_private;
 use crate::os;
 
-const FILE: &str = "projects.json";
+const FILE: &str = "joined-projects.json";
 const BYTES_MAX: u64 = 1 << 20;
 
 /// A change holds the lock for one write and flush.
@@ -116,7 +116,7 @@ impl Drop for Lock {
 
 pub(super) fn lock(root: &Path) -> Result<Lock, ListError> {
     create_private(root).map_err(ConsentError::from)?;
-    let (path, started_at) = (root.join("projects.lock"), Instant::now());
+    let (path, started_at) = (root.join("joined-projects.lock"), Instant::now());
     let file = create(root, &path).or_else(|error| match error.kind() {
         io::ErrorKind::AlreadyExists => OpenOptions::new().write(true).open(&path),
         _ => Err(error),

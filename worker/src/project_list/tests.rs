@@ -1,3 +1,5 @@
+//! Tests of the project list.
+
 use super::*;
 use crate::state_files::StateFiles;
 

@@ -70,7 +70,9 @@ impl Governor {
             .filter(|fact| readings.is_none_or(|readings| readings.fact(fact).is_none()));
         let unknown: Vec<String> =
             gauges.map(ToString::to_string).chain(facts.map(|fact| format!("`{fact}`"))).collect();
-        format!("rule `{}` is inactive: no sensor for {}", rule.name(), unknown.join(" and "))
+        let is_custom = rule.gauges().all(|gauge| matches!(gauge, Gauge::Sensor(_)));
+        let lack = if is_custom && rule.facts().count() == 0 { "value from" } else { "sensor for" };
+        format!("rule `{}` is inactive: no {lack} {}", rule.name(), unknown.join(" and "))
     }
 
     fn describe_reason(&self, reason: &Reason, is_pause: bool) -> String {

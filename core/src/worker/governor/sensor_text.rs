@@ -57,10 +57,11 @@ fn sign(prefix: &str) -> Option<bool> {
     (is_plain && minuses <= 1).then_some(minuses == 1)
 }
 
-/// One word, or several with slashes between them. Digits are allowed as in `m3`.
+/// One word, or a rate such as `g CO2/kWh` or `ct per kWh`. Digits are allowed as in `m3`.
 fn is_unit(text: &str) -> bool {
     let follows_letter = |(at, _): (usize, &str)| text[..at].ends_with(char::is_alphabetic);
-    text.split('/').all(|part| part.split_whitespace().count() <= 1)
+    let parts: Vec<&str> = text.split('/').flat_map(|part| part.split(" per ")).collect();
+    parts.iter().all(|part| part.split_whitespace().count() <= parts.len().min(2))
         && text.match_indices(|it: char| it.is_ascii_digit()).all(follows_letter)
         && !text.trim_start().starts_with(['-', 'x'])
 }
@@ -129,6 +130,8 @@ mod tests {
             "0,41 € / kWh",
             "# now\n\n0.4109\n",
             "0.41 $/m3",
+            "0.41 g CO2/kWh",
+            "0.41 euros per kWh",
         ];
         for text in price {
             let expected = if text.contains("42") { 420 } else { 410 };

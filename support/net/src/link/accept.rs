@@ -67,6 +67,12 @@ pub struct Incoming {
     backoff: Option<Pin<Box<Sleep>>>,
 }
 
+/// Counts a listener's connections against the meter that is registered for its `key`.
+#[must_use]
+pub fn metered(incoming: Incoming, key: &PublicKey) -> Incoming {
+    Incoming { account: Account::of(key), ..incoming }
+}
+
 impl Incoming {
     /// Accepts only TLS connections with a client key. Get `config` from [`super::server_config`].
     #[must_use]
@@ -88,10 +94,6 @@ impl Incoming {
     #[must_use]
     pub fn behind(self, balancers: LoadBalancers) -> Self {
         Self { balancers, ..self }
-    }
-
-    pub(crate) fn with_account_of(self, key: &PublicKey) -> Self {
-        Self { account: Account::of(key), ..self }
     }
 
     fn new(listener: TcpListener, tls: Option<ServerTls>, bounds: Bounds) -> Self {

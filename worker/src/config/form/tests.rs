@@ -165,7 +165,8 @@ fn fields_list_their_choices_and_restart_flags() {
     }
     let need_restart: Vec<&str> =
         fields.values().filter(|it| it.is_from_start).map(|it| it.name.as_str()).collect();
-    let expected = ["optimising_tier", "page.listen", "peers.mode", "peers.upload_max", "slots"];
+    let expected =
+        ["disk_max", "optimising_tier", "page.listen", "peers.mode", "peers.upload_max", "slots"];
     assert_eq!(need_restart, expected);
 }
 

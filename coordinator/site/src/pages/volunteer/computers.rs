@@ -60,7 +60,7 @@ pub(super) async fn list(cx: &Context, owner: &Volunteer) -> Result<Markup, Stat
     Ok(html! { @for row in &rows { (row.render(cx)) } })
 }
 
-/// The name that its owner chose. Otherwise a description, numbered if an `earlier` one is the same.
+/// The name that its owner chose, or a description, numbered if an `earlier` one is the same.
 fn name(cx: &Context, host: &Host, computer: &Computer, earlier: &[Row<'_>]) -> String {
     let key =
         PublicKey::from_bytes(host.key.as_bytes()).map(|key| format!("-{:.8}", key.to_string()));
@@ -169,7 +169,8 @@ impl Row<'_> {
                     at once if it is this one, or if you enter a recovery code that is a week old. \
                     Otherwise you can undo this for seven days.")) }
                 p { (cx.t("If it joined with your recovery code, it may still have that: create a \
-                    new one. To let it join again, run “manyhands worker erase” on it.")) }
+                    new one. To let it join again, run “manyhands worker erase” on it."))
+                    " " (other_projects_note(cx)) }
                 @if !is_current(cx, &self.host) { (codes::recovery_field(cx, self.owner)) }
                 label.check {
                     input type="checkbox" name="sure" required; (cx.t("Yes, remove this computer"))
@@ -224,13 +225,16 @@ async fn send(cx: &Context, host: HostId, action: Action) -> Result<(), Status> 
     ))
 }
 
+fn other_projects_note(cx: &Context) -> String {
+    cx.t("If it has other projects too, add “--project” and the name of this one.").to_owned()
+}
+
 /// Erasing the last host would erase the account, so only `manyhands worker erase` does that.
 async fn remove(cx: &Context, host: &Host, host_count: usize) -> PageResult {
     if host_count < 2 {
-        return Err(Status::failed_precondition(
-            cx.t("This is your only computer. To erase your \
-            account, run “manyhands worker erase” on it."),
-        ));
+        let advice = cx.t("This is your only computer. To erase your account, run “manyhands \
+            worker erase” on it.");
+        return Err(Status::failed_precondition(format!("{advice} {}", other_projects_note(cx))));
     }
     let id = host.id;
     codes::change_account(cx, AccountAction::Remove(id)).await?;
