@@ -69,7 +69,7 @@ impl Selection {
     fn contains(&self, key: &str) -> bool {
         let list = &self.listed.list;
         let is_left = list.get(key).is_some_and(|it| list.is_left(it));
-        self.key.as_ref().map_or(!is_left || list.current().count() == 0, |it| it == key)
+        self.key.as_ref().map_or_else(|| !is_left || list.current().count() == 0, |it| it == key)
     }
 
     fn open(
