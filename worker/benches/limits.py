@@ -19,7 +19,7 @@ from pathlib import Path
 MERSENNE = Path(__file__).resolve().parents[2] / "tasks/wasm/mersenne.wasm"
 MIB = 1 << 20
 # Exponents whose units take about 0.2 s and 60 s.
-SHORT, LONG = 9_689, 86_243
+SHORT, LONG = 5_501, 90_001
 
 
 def figure(name: str, value: float, unit: str) -> None:
@@ -150,7 +150,7 @@ def disk(lab: Lab) -> None:
 
 def memory(lab: Lab) -> None:
     for name in "primes", "stars":
-        lab.add_project(name, 1, 2 * SHORT - 1, 4, 150)
+        lab.add_project(name, 1, 21_701, 4, 150)
     worker = lab.start_worker(4, "limits.idle.memory = '400 MiB'")
 
     def used() -> int:

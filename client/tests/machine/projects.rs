@@ -24,8 +24,7 @@ fn agree(browser: &mut Browser, grid: &Grid, name: &str, data: &str) {
     let invite = grid.invite(&["--role", "worker"]);
     let process = Process::start(&["worker", "add", "--no-open", &invite, "--data", data]);
     browser.open(&Address::parse(&process.wait_for(|line| line.starts_with("http://"))).url());
-    browser.wait_for(&format!("text('#title').includes({name:?})"));
-    screenshot(browser, "consent", 900);
+    browser.wait_for(&format!("text('#place').startsWith({name:?})"));
     browser.click("#agree");
     browser.wait_for("text('#title') === 'Thank you'");
     assert_eq!(process.end(), Some(0));

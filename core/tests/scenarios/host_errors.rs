@@ -87,6 +87,7 @@ fn declining_counts_against_neither_host_nor_unit() {
         grid.report(host, replica, host_error("declined: too large"));
         assert_eq!(grid.host_row(host).counters.error, 0);
         assert!(grid.host_row(host).errors.is_some(), "it backs off");
+        grid.wait(Span::seconds(2));
     }
     let why = format!("{:?}", grid.query(&Query::Why(Subject::Unit(job.unit(0)))));
     assert!(why.contains("declined: too large"), "{why}");
