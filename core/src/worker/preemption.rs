@@ -7,12 +7,13 @@ use crate::base::id::ReplicaId;
 use crate::base::time::{Span, Timestamp};
 
 /// The least CPU time that a run gets before it is preempted.
-pub const SLICE_MIN: Span = Span::seconds(10);
+pub const SLICE_MIN: Span = Span::seconds(5);
 const SLICE_MAX: Span = Span::minutes(20);
 
 /// A slice is at most this fraction of the time in which the projects have shared the machine. That
-/// bounds the relative error of the shares, while switches become rare.
-const SLICES_MIN: u64 = 60;
+/// bounds the relative error of the shares, while switches become rare. A project can lead by two
+/// slices, if it gets a slot while another's queue is briefly empty.
+const SLICES_MIN: u64 = 120;
 
 /// Writing and reading a checkpoint of this size may cost a few percent of a millisecond.
 const CHECKPOINT_BYTES_PER_MS: u64 = 5_000;
