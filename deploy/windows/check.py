@@ -308,7 +308,7 @@ class Check:
                 body = json.dumps({"action": action}).encode()
                 with urllib.request.urlopen(f"{page}action", body) as response:
                     assert json.load(response)[key] == value
-            wait_for("both connect", lambda: connections() == [True, True])
+            wait_for("the second's name", lambda: "Stars & Moons" in str(windows.status()))
             windows.manyhands("worker", "pause", "--project", "Stars & Moons")
             wait_for("the second pauses", lambda: connections() == [True, False])
             self.choose("Leave", picture="projects", details=1, row=1)

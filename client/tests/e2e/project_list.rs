@@ -130,6 +130,7 @@ fn leaving_and_erasing_spare_other_files_in_the_data_folder() {
     for project in 0..2 {
         volunteer.join(project);
         volunteer.grids[project].finish(volunteer.submit(project, 127, 1));
+        volunteer.wait_until(|| volunteer.project(project)["title"] == NAMES[project]);
     }
     assert_eq!(volunteer.ok(&["site"]).lines().count(), 2);
     assert_eq!(volunteer.ok(&["site", "--project", "stars"]).lines().count(), 1);
