@@ -6,7 +6,7 @@ import sys
 from contextlib import ExitStack
 from fnmatch import fnmatch
 from pathlib import Path
-from statistics import geometric_mean
+from statistics import geometric_mean, median
 from tempfile import TemporaryDirectory
 
 import lockstep
@@ -14,11 +14,22 @@ from benchmark import run_round
 from forms import Native, RunError, Sandboxed
 
 SOURCES = Path(__file__).with_name("fortran")
-EXTENTS = {"small": 3, "large": 40}
-"""Each kernel runs on matrices of these sizes, and on vectors with as many elements."""
+LAYOUTS = {"small": (3, False), "large": (40, False), "allocatable": (40, True)}
+"""The extent `n` of the arrays, and whether it is known only at run time."""
+
+SHAPES = {
+    "n": "x y shifts words points z found flags moved",
+    "n * n": "v w k reversed m u",
+    "2 * n * n": "bits",
+    "n, n": "a b j mm wave_a c wave_c",
+    "5 * n, 5 * n": "big_a big_c",
+    "n, n, 3": "cube",
+}
 
 NATIVE_S = 0.05
 """The time for which a kernel is repeated natively. The program's start is subtracted."""
+
+ROUNDS = 3
 
 KERNEL = """subroutine kernel_{name}
 !$ use omp_lib
@@ -32,7 +43,6 @@ end subroutine
 
 # The callee is chosen at run time, so no compiler can move its work out of the loop.
 PROGRAM = """module data
-integer, parameter :: n = {extent}
 {data}
 {procedures}
 subroutine repeat_kernel(name, times)
@@ -76,12 +86,26 @@ def read_groups() -> dict[str, Kernels]:
     return groups
 
 
-def source(kernels: Kernels, extent: int) -> str:
+def data(extent: int, is_allocatable: bool) -> str:
+    arrays = [(name, shape) for shape, names in SHAPES.items() for name in names.split()]
+    if is_allocatable:
+        declarations = [f"integer :: n = {extent}"]
+        declarations += [f"allocatable :: {name}(:{', :' * shape.count(',')})"
+                         for name, shape in arrays]
+        allocations = [f"allocate ({name}({shape}))" for name, shape in arrays]
+    else:
+        declarations = [f"integer, parameter :: n = {extent}"]
+        declarations += [f"dimension :: {name}({shape})" for name, shape in arrays]
+        allocations = []
+    return (SOURCES / "data.inc").read_text(encoding="utf-8").format(
+        extent=extent, declaration="\n".join(declarations), allocation="\n".join(allocations))
+
+
+def source(kernels: Kernels, layout: str) -> str:
     procedures = "".join(KERNEL.format(name=name, statements=text.replace("; ", "\n"))
                          for name, text in kernels.items())
     cases = "\n".join(f"case ('{name}'); kernel => kernel_{name}" for name in kernels)
-    data = (SOURCES / "data.inc").read_text(encoding="utf-8")
-    return PROGRAM.format(extent=extent, data=data, procedures=procedures, cases=cases)
+    return PROGRAM.format(data=data(*LAYOUTS[layout]), procedures=procedures, cases=cases)
 
 
 def build(folder: Path, text: str, manyhands: str) -> None:
@@ -100,15 +124,17 @@ def measure(name: str, native: Native, sandbox: Sandboxed) -> float:
         native.further_args = sandbox.further_args = [name, str(times)]
         return {form: task.cpu_s for form, task in run_round(forms, None).items()}
 
-    start = run(0, native=native, sandbox=sandbox)
+    starts = [run(0, native=native, sandbox=sandbox) for _ in range(ROUNDS)]
+    start = {form: median(it[form] for it in starts) for form in starts[0]}
     times, seconds = 10, 0.0
-    while seconds < NATIVE_S / 10:
+    while seconds < NATIVE_S / 4:
         times *= 4
-        seconds = run(times, native=native)["native"] - start["native"]
-    total = run(round(times * NATIVE_S / seconds), native=native, sandbox=sandbox)
+        seconds = min(run(times, native=native)["native"] for _ in range(2)) - start["native"]
+    times = round(times * NATIVE_S / seconds)
+    totals = [run(times, native=native, sandbox=sandbox) for _ in range(ROUNDS)]
+    net = {form: median(it[form] for it in totals) - start[form] for form in start}
     # The start varies by more than the fastest kernels take.
-    sandbox_s = max(total["sandbox"] - start["sandbox"], NATIVE_S / 100)
-    return sandbox_s / (total["native"] - start["native"])
+    return max(net["sandbox"], NATIVE_S / 100) / net["native"]
 
 
 def measure_program(text: str, names: list[str], args: argparse.Namespace) -> dict[str, float]:
@@ -133,13 +159,13 @@ def main() -> None:
     for group, kernels in read_groups().items():
         chosen = [name for name in kernels
                   if any(fnmatch(f"{group}_{name}", it) for it in args.patterns)]
-        for size, extent in EXTENTS.items() if chosen else ():
+        for layout in LAYOUTS if chosen else ():
             try:
-                ratios = measure_program(source(kernels, extent), chosen, args)
+                ratios = measure_program(source(kernels, layout), chosen, args)
             except RunError as error:
                 sys.exit(f"{group}: {error}")
             for name, ratio in (ratios | {"mean": geometric_mean(ratios.values())}).items():
-                print(f"figure fortran_{group}_{name}_{size} {ratio:.2f} ratio", flush=True)
+                print(f"figure fortran_{group}_{name}_{layout} {ratio:.2f} ratio", flush=True)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-! The variables and procedures of the kernels. The including module defines the extent `n`.
+! The variables and procedures of the kernels. The script fills in the names in braces.
 type point
   real(8) :: x = 0, y = 0
   integer :: kind = 1
@@ -9,28 +9,29 @@ type series
 end type
 
 ! Inputs: vectors, matrices and masks. `reversed` is a permutation.
-real(8) :: v(n * n), w(n * n), x(n), y(n), a(n, n), b(n, n)
-integer :: k(n * n), j(n, n), reversed(n * n), shifts(n), length, along
-logical :: m(n * n), mm(n, n)
-character(20) :: words(n)
-type(point) :: points(n)
+real(8) :: v, w, x, y, a, b, big_a
+integer :: k, j, reversed, shifts, length, along
+logical :: m, mm
+character(20) :: words
+type(point) :: points
 type(series) :: first
-real(8) :: big_a(5 * n, 5 * n)
-complex(8) :: wave_a(n, n)
+complex(8) :: wave_a
 
 ! Results.
-real(8) :: s, u(n * n), z(n), c(n, n), cube(n, n, 3), big_c(5 * n, 5 * n)
-complex(8) :: wave_c(n, n)
+real(8) :: s, u, z, c, cube, big_c
+complex(8) :: wave_c
 real(8), allocatable :: grown(:), table(:, :)
-integer :: i, found(n), place(2), bits(2 * n * n)
-logical :: yes, flags(n)
+integer :: i, found, place(2), bits
+logical :: yes, flags
 character(400) :: line
 character(:), allocatable :: text
-type(point) :: moved(n)
+type(point) :: moved
 type(series) :: second
 class(*), allocatable :: anything
 
-real(8) :: own(n), unused(n)
+{declaration}
+
+real(8) :: own({extent}), unused({extent})
 integer :: calls
 !$omp threadprivate(own, unused, calls)
 namelist /settings/ s, i, z
@@ -39,6 +40,8 @@ contains
 
 subroutine set_up
   integer :: e
+  {allocation}
+  u = 0; z = 0; c = 0; cube = 0; found = 0; bits = 0; flags = .false.
   v = [(sin(real(e, 8)) + 2, e = 1, n * n)]
   w = v(n * n:1:-1)
   k = nint(1000 * v)

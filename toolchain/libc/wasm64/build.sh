@@ -283,7 +283,7 @@ compile_flang_runtime() {
 # `manyhands fc` links these functions into each source that calls them. Their loops are unrolled
 # and vectorised there, when ranks and strides are known.
 compile_fortran_arrays() {
-    local later="-fno-vectorize -fno-slp-vectorize -mllvm -unroll-runtime=false"
+    local later="-fno-vectorize -fno-slp-vectorize -mllvm -unroll-count=0"
     local convert="$clang -x ir -emit-llvm -Xclang -disable-llvm-passes"
     printf '#include "%s"\n' arrays/*.cc >arrays.cc
     compile "$with_passes $flang_options -flto $later -I." arrays.cc

@@ -7,6 +7,7 @@ use std::process::{Command, Output};
 
 use manyhands_console::failure::Failure;
 use manyhands_passes::fortran::{bounds, has_half_precision};
+use manyhands_passes::internal::{may_pad, reshape_in_runtime};
 use manyhands_toolchain::dialect::is_feature_test;
 use manyhands_toolchain::gfortran::corrections::{self, Corrections};
 use manyhands_toolchain::gfortran::statements::{self, PREPROCESS, Statement, decode, encode};
@@ -28,7 +29,7 @@ const FIND_PADDING: [&str; 2] = ["-Wcommon-block-padding", "-fsyntax-only"];
 /// The files that flang reads.
 const NORMALISED: &str = "normalised.f";
 const CORRECTED: &str = "corrected.f";
-const CHECKED: &str = "checked.mlir";
+const EDITED: &str = "edited.mlir";
 const HEADERS: &str = "include";
 
 pub(super) struct Flang<'a> {
@@ -145,21 +146,36 @@ impl Flang<'_> {
 
     fn emit_ir(&self, file: &str) -> io::Result<Output> {
         if self.request.checks_bounds() {
-            let first = self.run(file, &bounds::EMIT_HLFIR)?;
-            if !first.status.success() {
-                return Ok(first);
-            }
-            if let Some(checked) = bounds::check(&String::from_utf8_lossy(&first.stdout)) {
-                fs::write(self.scratch.join(CHECKED), checked)?;
-                let second = self.run(CHECKED, &["-emit-llvm"])?;
-                return Ok(Output { stderr: [first.stderr, second.stderr].concat(), ..second });
+            if let Some(output) = self.emit_edited_ir(file, bounds::check)? {
+                return Ok(output);
             }
             let path = self.source.path.display();
             messages::warn(&format!(
                 "{path}: array bounds are not checked in a file with REAL(10)"
             ));
         }
-        self.run(file, &["-emit-llvm"])
+        let output = self.run(file, &["-emit-llvm"])?;
+        if !may_pad(&String::from_utf8_lossy(&output.stdout)) {
+            return Ok(output);
+        }
+        let faster = self.emit_edited_ir(file, reshape_in_runtime)?;
+        Ok(faster.filter(|it| it.status.success()).unwrap_or(output))
+    }
+
+    /// Compiles `file` by way of its HLFIR. Returns `None` if `edit` does.
+    fn emit_edited_ir(
+        &self,
+        file: &str,
+        edit: fn(&str) -> Option<String>,
+    ) -> io::Result<Option<Output>> {
+        let first = self.run(file, &bounds::EMIT_HLFIR)?;
+        if !first.status.success() {
+            return Ok(Some(first));
+        }
+        let Some(edited) = edit(&String::from_utf8_lossy(&first.stdout)) else { return Ok(None) };
+        fs::write(self.scratch.join(EDITED), edited)?;
+        let second = self.run(EDITED, &["-emit-llvm"])?;
+        Ok(Some(Output { stderr: [first.stderr, second.stderr].concat(), ..second }))
     }
 
     /// Moves the module files to their folder. An unchanged one keeps its time, as with gfortran.

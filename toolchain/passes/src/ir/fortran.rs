@@ -20,6 +20,8 @@ mod names;
 mod options;
 mod powers;
 mod recursion;
+pub(crate) mod reshape;
+mod searches;
 mod temporaries;
 mod threadprivate;
 
@@ -59,6 +61,7 @@ pub fn lower(ir: &str, options: &Options) -> String {
         module.globals.extend(locals::initialise(function, &types, options));
     }
     extrema::use_branches(&mut module);
+    searches::exit_early(&mut module);
     matmul::use_runtime(&mut module);
     gathers::keep_scalar(&mut module);
     temporaries::use_stack(&mut module, options.locals);

@@ -4,7 +4,7 @@
 use std::fs;
 use std::path::Path;
 
-use super::fortran::{self, Options, bounds};
+use super::fortran::{self, Options, bounds, reshape};
 use super::pipeline::{edit_c, edit_fortran};
 use super::{
     allocations, casts, common_blocks, common_symbols, embedded_files, int128, placeholders,
@@ -46,12 +46,14 @@ fn passes_for_c_edit_their_samples() {
 fn passes_for_fortran_edit_their_samples() {
     let options = Options { is_optimised: true, ..Options::default() };
     let names = "abi barriers closures extended extrema gathers guards locals main matmul \
-                 powers recursion temporaries threadprivate";
+                 powers recursion searches temporaries threadprivate";
     for name in names.split(' ').map(|it| format!("fortran/{it}.ll")) {
         assert_edits(&name, |ir| fortran::lower(ir, &options));
         assert_eq!(edit_fortran(&sample(&name).0, &options).missed, None);
     }
     assert_edits("fortran/bounds.mlir", |hlfir| bounds::check(hlfir).unwrap());
+    assert_edits("fortran/reshape.mlir", |hlfir| reshape::use_runtime(hlfir).unwrap());
+    assert_eq!(reshape::use_runtime(&sample("fortran/reshape.mlir").1), None);
 }
 
 #[test]

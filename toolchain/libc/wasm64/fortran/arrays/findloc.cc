@@ -79,6 +79,7 @@ INLINE void with_comparison(const Descriptor &array, const Descriptor &value, Wo
 // The position of the first or the last match, counted from 1. It is 0 without a match.
 template <typename Matches>
 INLINE ptrdiff_t position(Line line, Line mask, bool is_backward, Matches matches) {
+#pragma clang loop unroll_count(4)
     for (ptrdiff_t step = 0; step < line.count; step++) {
         ptrdiff_t i = is_backward ? line.count - 1 - step : step;
         if (mask.is_true(i) && matches(line, i)) return i + 1;

@@ -33,13 +33,8 @@ struct Line {
         return result;
     }
 
-    // An absent mask has no bytes.
-    INLINE bool is_true(ptrdiff_t index) const {
-        if (__builtin_expect(element_bytes == 4, true)) return value<int32_t>(index) != 0;
-        if (element_bytes == 8) return value<int64_t>(index) != 0;
-        if (element_bytes == 2) return value<int16_t>(index) != 0;
-        return element_bytes == 0 || value<int8_t>(index) != 0;
-    }
+    // An absent mask has no bytes. As in gfortran's library, a value's lowest byte decides.
+    INLINE bool is_true(ptrdiff_t index) const { return element_bytes == 0 || *address(index); }
 };
 
 INLINE ptrdiff_t extent(const Descriptor &array, int dimension) {

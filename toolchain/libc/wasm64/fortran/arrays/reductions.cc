@@ -91,6 +91,7 @@ template <typename Real, bool HAS_DIM> struct Norm {
 };
 
 template <typename Reduction> INLINE void add_line(Reduction &reduction, Line values, Line mask) {
+#pragma clang loop unroll_count(4)
     for (ptrdiff_t i = 0; i < values.count; i++) {
         if (mask.is_true(i)) reduction.add(values.value<typename Reduction::Value>(i), i);
         if constexpr (requires { reduction.is_found; }) {

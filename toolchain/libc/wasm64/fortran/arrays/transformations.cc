@@ -1,4 +1,4 @@
-// SPREAD, PACK, UNPACK, RESHAPE with ORDER, and TRANSFER.
+// SPREAD, PACK, UNPACK, RESHAPE, and TRANSFER.
 #include "flang/Runtime/misc-intrinsic.h"
 #include "flang/Runtime/transformational.h"
 #include "lines.h"
@@ -7,6 +7,7 @@ static INLINE ptrdiff_t count_true(const Descriptor &mask) {
     ptrdiff_t total = 0;
     each_line(mask, [&](size_t number) INLINED {
         Line line = line_of(&mask, 0, number);
+#pragma clang loop unroll_count(4)
         for (ptrdiff_t i = 0; i < line.count; i++) total += line.is_true(i);
     });
     return total;
@@ -25,20 +26,21 @@ extern "C" INLINED void manyhands_spread(Descriptor &result, const Descriptor &s
     // The dimensions before the new one form a block, which is repeated as a whole.
     size_t lines = line_count(source, 0), block_lines = 1;
     for (int i = 1; i < along; i++) block_lines *= extent(source, i);
-    with_size(source.ElementBytes(), [&](auto bytes) INLINED {
-        for (size_t first = 0; first < lines; first += block_lines) {
-            for (int64_t copy = 0; copy < (along == 0 ? 1 : copies); copy++) {
-                for (size_t number = first; number < first + block_lines; number++) {
-                    Line from = line_of(&source, 0, number);
-                    for (ptrdiff_t i = 0; i < from.count; i++) {
-                        for (int64_t left = along == 0 ? copies : 1; left > 0; left--) {
-                            memcpy(next, from.address(i), bytes), next += bytes;
-                        }
-                    }
-                }
-            }
+    size_t bytes = source.ElementBytes();
+    auto append = [&](Line from) INLINED {
+        copy_line({next, ptrdiff_t(bytes), from.count, bytes}, from);
+        next += from.count * bytes;
+    };
+    for (size_t first = 0; first < lines; first += block_lines) {
+        Line from = line_of(&source, 0, first);
+        if (along == 0) {
+            for (ptrdiff_t i = 0; i < from.count; i++) append({from.address(i), 0, copies, bytes});
+            continue;
         }
-    });
+        for (int64_t copy = 0; copy < copies; copy++) {
+            for (size_t i = 0; i < block_lines; i++) append(line_of(&source, 0, first + i));
+        }
+    }
 }
 
 extern "C" INLINED void manyhands_pack(Descriptor &result, const Descriptor &source,
@@ -56,6 +58,7 @@ extern "C" INLINED void manyhands_pack(Descriptor &result, const Descriptor &sou
         ptrdiff_t used = 0;
         each_line(source, [&](size_t number) INLINED {
             Line from = line_of(&source, 0, number), flags = line_of(&mask, 0, number);
+#pragma clang loop unroll_count(4)
             for (ptrdiff_t i = 0; i < from.count; i++) {
                 if (flags.is_true(i)) memcpy(block + used++ * bytes, from.address(i), bytes);
             }
@@ -80,6 +83,7 @@ extern "C" INLINED void manyhands_unpack(Descriptor &result, const Descriptor &v
         char *value = values.start;
         each_line(mask, [&](size_t number) INLINED {
             Line flags = line_of(&mask, 0, number), others = line_of(&field, 0, number);
+#pragma clang loop unroll_count(4)
             for (ptrdiff_t i = 0; i < flags.count; i++, next += bytes) {
                 bool is_taken = flags.is_true(i);
                 memcpy(next, is_taken ? value : others.address(i), bytes);
@@ -89,31 +93,49 @@ extern "C" INLINED void manyhands_unpack(Descriptor &result, const Descriptor &v
     });
 }
 
-// Flang generates the loops itself unless there is an ORDER.
+// Sets `bytes` of `block` to the elements of `source`, followed by copies of those of `pad`.
+static void concatenate(char *block, size_t bytes, const Descriptor &source,
+                        const Descriptor &pad) {
+    size_t start = total_bytes(source), filled = std::min(total_bytes(pad), bytes - start);
+    memcpy(block, source.OffsetElement(), start);
+    memcpy(block + start, pad.OffsetElement(), filled);
+    for (; start + filled < bytes; filled *= 2) {
+        memcpy(block + start + filled, block + start, std::min(filled, bytes - start - filled));
+    }
+}
+
+// Flang generates the loops itself unless there is an ORDER or a PAD.
 extern "C" void manyhands_reshape(Descriptor &result, const Descriptor &source,
                                   const Descriptor &shape, const Descriptor *pad,
                                   const Descriptor *order, LOCATION) {
     Line extents = line_of(&shape, 0, 0), dimensions = line_of(order, 0, 0);
+    auto extent_of = [&](int i) {
+        return extents.element_bytes == 4 ? extents.value<int32_t>(i) : extents.value<int64_t>(i);
+    };
+    auto dimension_of = [&](int i) { return order ? dimensions.value<int>(i) - 1 : i; };
     bool is_usual = is_intrinsic(source) && source.IsContiguous() && extents.count <= RANK_MAX &&
-                    dimensions.count == extents.count && extents.element_bytes == 4 &&
-                    dimensions.element_bytes == 4;
-    size_t elements = 1;
+                    (extents.element_bytes == 4 || extents.element_bytes == 8) &&
+                    (!order || (dimensions.count == extents.count && order->ElementBytes() == 4));
+    size_t bytes = source.ElementBytes();
     for (int i = 0, seen = 0; is_usual && i < extents.count; i++) {
-        int count = extents.value<int>(i), dimension = dimensions.value<int>(i);
-        is_usual = count >= 0 && !__builtin_mul_overflow(elements, count, &elements) &&
-                   dimension >= 1 && dimension <= extents.count && !(seen & 1 << dimension);
+        int dimension = dimension_of(i);
+        is_usual = extent_of(i) >= 0 && !__builtin_mul_overflow(bytes, extent_of(i), &bytes) &&
+                   dimension >= 0 && dimension < extents.count && !(seen & 1 << dimension);
         if (is_usual) seen |= 1 << dimension;
     }
-    if (!is_usual || elements > element_count(source)) {
+    bool is_padded = bytes > total_bytes(source);
+    bool can_pad = !order && pad && pad->IsContiguous() && total_bytes(*pad) > 0;
+    if (!is_usual || (is_padded && !can_pad)) {
         return FLANG(Reshape)(result, source, shape, pad, order, file, line);
     }
-    allocate_result(result, source.raw().type, source.ElementBytes(), extents.count,
-                    [&](int i) { return extents.value<int>(i); });
+    char *block =
+        allocate_result(result, source.raw().type, source.ElementBytes(), extents.count, extent_of);
+    if (is_padded) return concatenate(block, bytes, source, *pad);
     StaticDescriptor<RANK_MAX> storage;
     Descriptor &permuted = storage.descriptor();
     memcpy(&permuted.raw(), &result.raw(), Descriptor::SizeInBytes(0));
     for (int i = 0; i < extents.count; i++) {
-        permuted.GetDimension(i) = result.GetDimension(dimensions.value<int>(i) - 1);
+        permuted.GetDimension(i) = result.GetDimension(dimension_of(i));
     }
     scatter(permuted, source.OffsetElement());
 }

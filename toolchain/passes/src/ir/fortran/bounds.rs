@@ -35,8 +35,7 @@ struct Designator<'a> {
 /// `REAL(10)`, which flang would round to 8 bytes when it reads them.
 #[must_use]
 pub fn check(hlfir: &str) -> Option<String> {
-    // The first line describes the target.
-    if hlfir.lines().skip(1).any(|it| it.contains(" f80") || it.contains("f80>")) {
+    if has_extended_reals(hlfir) {
         return None;
     }
     let (mut output, mut texts, mut values) = (String::new(), String::new(), Values::default());
@@ -65,6 +64,11 @@ pub fn check(hlfir: &str) -> Option<String> {
         _ = writeln!(output, "{line}");
     }
     Some(output)
+}
+
+pub(super) fn has_extended_reals(hlfir: &str) -> bool {
+    // The first line describes the target.
+    hlfir.lines().skip(1).any(|it| it.contains(" f80") || it.contains("f80>"))
 }
 
 /// Two C strings, for the message of gfortran.
