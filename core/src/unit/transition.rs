@@ -59,7 +59,7 @@ pub fn advance(
         Agreement::Missing { replicas, answers } => (replicas, answers),
     };
     if missing > 0 && unit.may_have_more(policy) {
-        return reoffer(unit, rule, results, retry_at);
+        return reoffer(unit, needs_draw(unit, policy, results > 0), retry_at);
     }
     unit.ready_at = None;
     unit.set_audit(None);
@@ -78,14 +78,16 @@ pub(crate) fn give_up(unit: &mut WorkUnit, results: usize) {
     unit.drop_inline_outputs();
 }
 
-/// Offers the unit again. A result is checked by a randomly drawn host; first replicas and open
-/// votes go to any eligible host.
-fn reoffer(unit: &mut WorkUnit, rule: Rule, results: usize, retry_at: Timestamp) -> Transition {
-    let is_check = results > 0 || unit.reopened > 0;
-    let needs_draw = match rule {
+/// Whether the host of the unit's next replica is drawn at random, as for the check of a result.
+/// First replicas and open votes go to any eligible host.
+pub(crate) fn needs_draw(unit: &WorkUnit, policy: &Policy, has_result: bool) -> bool {
+    match Rule::of(policy) {
         Rule::Quorum(_) => false,
-        Rule::Trust(_) => is_check && unit.check() != CheckKind::Vote,
-    };
+        Rule::Trust(_) => (has_result || unit.reopened > 0) && unit.check() != CheckKind::Vote,
+    }
+}
+
+fn reoffer(unit: &mut WorkUnit, needs_draw: bool, retry_at: Timestamp) -> Transition {
     if needs_draw {
         unit.ready_at = None;
         let audit = AuditAssignment { host: None, draw_at: retry_at, draws: 0 };

@@ -14,7 +14,10 @@ use manyhands_core::job::policy::Policy;
 use manyhands_core::schedule::host_tracker::Presence;
 use manyhands_core::unit::replica::{ReplicaState, Usage, Verdict};
 
-use crate::scenarios::grid::{Grid, checkpoint, quorum_of, success, success_with};
+use crate::scenarios::audits::trusted_hosts;
+use crate::scenarios::grid::{
+    Grid, checkpoint, confidence_policy, quorum_of, success, success_with,
+};
 
 /// A grid with adaptive lease sizing, and single-slot hosts that return leases on request.
 fn metered_grid(hosts: usize) -> (Grid, Vec<HostId>) {
@@ -138,6 +141,45 @@ fn queued_unit_is_recalled_for_an_idle_host() {
     assert_eq!(take_recalls(&mut grid), [(hosts[0], last)]);
     grid.report(hosts[0], last, Outcome::Returned);
     assert_eq!(grid.lease_one(hosts[1]).replica, last);
+    grid.take_effects();
+}
+
+/// Returns a grid, its auditor with a queue of audits that take a second each, and an idle host.
+fn busy_auditor() -> (Grid, HostId, HostId) {
+    let (mut grid, _) = metered_grid(0);
+    let hosts = trusted_hosts(&mut grid);
+    let (author, auditor, idle) = (hosts[0], hosts[1], hosts[2]);
+    // Only hosts that were seen recently are drawn.
+    grid.wait(Span::hours(3));
+    connect(&mut grid, auditor, 1);
+    grid.request(auditor, 1);
+    grid.job(8, confidence_policy());
+    for _ in 0..8 {
+        grid.compute(author, "42");
+    }
+    grid.wait(Span(0));
+    assert_eq!(grid.lease(auditor, 8).len(), 8);
+    connect(&mut grid, idle, 1);
+    assert_eq!(grid.lease(idle, 1), []);
+    (grid, auditor, idle)
+}
+
+#[test]
+fn idle_host_takes_audits_only_from_an_overdue_auditor() {
+    let (mut grid, _, idle) = busy_auditor();
+    grid.wait(Span::seconds(5));
+    assert_eq!(take_recalls(&mut grid), []);
+    assert_eq!(grid.lease(idle, 1), []);
+    grid.wait(Span::minutes(2));
+    assert_ne!(take_recalls(&mut grid), []);
+}
+
+#[test]
+fn idle_host_takes_audits_from_a_disconnected_auditor() {
+    let (mut grid, auditor, idle) = busy_auditor();
+    grid.send(DisconnectCommand(auditor));
+    grid.wait(Span::minutes(3));
+    assert_eq!(grid.lease(idle, 1).len(), 1);
     grid.take_effects();
 }
 

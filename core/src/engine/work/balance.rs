@@ -2,8 +2,8 @@
 //! slow or unresponsive host is *overtaken*: an idle host computes a duplicate, if that is likely
 //! to finish sooner.
 //!
-//! A duplicate is an ordinary replica, so in a job with a confidence its auditor is still drawn at
-//! random. The first result gets the vote, and the later one is paid if it agrees.
+//! A duplicate is an ordinary replica. The first result gets the vote, and the later one is paid if
+//! it agrees.
 
 use crate::base::id::{HostId, ReplicaId};
 use crate::base::time::Span;
@@ -17,6 +17,7 @@ use crate::store::{Store, StoreError};
 use crate::trust::Plan;
 use crate::unit::eligibility::Eligibility;
 use crate::unit::replica::{Replica, ReplicaState};
+use crate::unit::transition::needs_draw;
 use crate::unit::{UnitState, WorkUnit};
 
 /// Maximum number of replicas that one scan considers.
@@ -33,6 +34,9 @@ const RUN_PERCENT_MAX: u64 = 66;
 
 /// A duplicate must also save at least this much time to be worth the extra work.
 const SAVING_MIN: Span = Span::seconds(1);
+
+/// A replica is overdue after this many times its estimated CPU time. Owners may throttle hosts.
+const OVERDUE_FACTOR: u64 = 10;
 
 /// The shortest run time that is assumed for a native unit without an estimate. It gives hosts time
 /// to reconnect after the coordinator has restarted.
@@ -105,12 +109,28 @@ fn best_run_time(
     if !is_open || !unit.replica(id.number).is_some_and(is_movable) {
         return Ok(None);
     }
+    // A moved audit is drawn anew. An idle host could have that repeated until it is drawn itself.
+    let has_result = unit.voters().any(|replica| replica.class().is_some());
+    if needs_draw(unit, &job.policy, has_result) && !is_stalled(rows.host(pending.host), cx) {
+        return Ok(None);
+    }
     let eligible = idle.iter().filter(|host| is_eligible(rows.host(**host), unit, job, cx));
     // A native job often has a few long units, so its first report may be days away.
     let elapsed = || cx.tracker.elapsed(pending.host, id, cx.now).max(UNKNOWN_RUN_MIN);
     let assumed = job.requirement.kind.is_native().then(elapsed);
     let run_time = |host: &HostId| cx.estimates.run_time(job.id, id.unit.index, *host).or(assumed);
     Ok(eligible.filter_map(run_time).min())
+}
+
+/// Whether a host is disconnected or paused, or all its running replicas are overdue.
+fn is_stalled(host: &Host, cx: &Context<'_>) -> bool {
+    let is_overdue = |id: ReplicaId| {
+        let elapsed = cx.tracker.elapsed(host.id, id, cx.now);
+        let run = cx.estimates.run_time(id.unit.job, id.unit.index, host.id);
+        (elapsed > Span::ZERO).then(|| run.is_some_and(|it| elapsed.0 / OVERDUE_FACTOR > it.0))
+    };
+    let running = host.leases.iter().filter_map(|lease| is_overdue(lease.replica));
+    !cx.tracker.is_working(host.id) || running.reduce(|all, it| all && it) == Some(true)
 }
 
 fn is_eligible(host: &Host, unit: &WorkUnit, job: &Job, cx: &Context<'_>) -> bool {
