@@ -119,7 +119,7 @@ def build(folder: Path, text: str, manyhands: str) -> None:
     (folder / "job.toml").write_text('module = "grid/kernels"\n', encoding="utf-8")
 
 
-def measure(name: str, native: Native, sandbox: Sandboxed) -> float:
+def measure(name: str, native: Native, sandbox: Sandboxed, retries: int = 3) -> float:
     def run(times: int, **forms: Native | Sandboxed) -> dict[str, float]:
         native.further_args = sandbox.further_args = [name, str(times)]
         return {form: task.cpu_s for form, task in run_round(forms, None).items()}
@@ -133,6 +133,10 @@ def measure(name: str, native: Native, sandbox: Sandboxed) -> float:
     times = round(times * NATIVE_S / seconds)
     totals = [run(times, native=native, sandbox=sandbox) for _ in range(ROUNDS)]
     net = {form: median(it[form] for it in totals) - start[form] for form in start}
+    if net["native"] < NATIVE_S / 4:
+        if retries == 0:
+            raise RunError(f"{name}: the machine's speed varies too much")
+        return measure(name, native, sandbox, retries - 1)
     # The start varies by more than the fastest kernels take.
     return max(net["sandbox"], NATIVE_S / 100) / net["native"]
 
@@ -144,8 +148,11 @@ def measure_program(text: str, names: list[str], args: argparse.Namespace) -> di
         sandbox = Sandboxed(cleanup, folder, args.twin, "resumable")
         # The first request compiles the module.
         run_round({"sandbox": sandbox}, None)
-        native = Native(cleanup, folder, "native")
-        ratios = {name: measure(name, native, sandbox) for name in names}
+        ratios = {}
+        for name in names:
+            # Each native run keeps a descriptor open.
+            with ExitStack() as runs:
+                ratios[name] = measure(name, Native(runs, folder, "native"), sandbox)
     return ratios
 
 
