@@ -53,8 +53,7 @@ pub fn advance(
     if unit.state != UnitState::Open {
         return Transition::Waits;
     }
-    let rule = Rule::of(policy);
-    let (missing, results) = match agreement(unit, rule, &counts) {
+    let (missing, results) = match agreement(unit, Rule::of(policy), &counts) {
         Agreement::Reached(class) => return settle(unit, class, counts),
         Agreement::Missing { replicas, answers } => (replicas, answers),
     };
@@ -81,10 +80,8 @@ pub(crate) fn give_up(unit: &mut WorkUnit, results: usize) {
 /// Whether the host of the unit's next replica is drawn at random, as for the check of a result.
 /// First replicas and open votes go to any eligible host.
 pub(crate) fn needs_draw(unit: &WorkUnit, policy: &Policy, has_result: bool) -> bool {
-    match Rule::of(policy) {
-        Rule::Quorum(_) => false,
-        Rule::Trust(_) => (has_result || unit.reopened > 0) && unit.check() != CheckKind::Vote,
-    }
+    let is_check = has_result || unit.reopened > 0;
+    policy.confidence.is_some() && is_check && unit.check() != CheckKind::Vote
 }
 
 fn reoffer(unit: &mut WorkUnit, needs_draw: bool, retry_at: Timestamp) -> Transition {
